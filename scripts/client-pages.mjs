@@ -44,6 +44,7 @@ const HEADINGS = {
   GroupLimits: 'Limits of a consumer group',
   ScheduleOptions: 'ensureSchedule',
   ExplainOptions: 'explain',
+  DryRunOptions: 'resetOffsets and deleteTopic',
 };
 
 const read = (path) => readFileSync(join(ROOT, path), 'utf8');

@@ -3,6 +3,7 @@ export {
   DefaultMQAdmin,
   DefaultMQAdmin as Admin,
   type AdminOptions,
+  type DryRunOptions,
   type EnsureGroupOptions,
   type GroupDescription,
   type GroupLag,

@@ -36,6 +36,7 @@ export { portsWithTls } from './options/tls-option.ts';
 export { queueKey } from './network/message-queue.ts';
 export { messageFault } from './producer/outgoing-message.ts';
 export * from './admin/groups/reset-effect.ts';
+export { readResetPosition } from './admin/groups/reset-position.ts';
 export * from './admin/groups/single-leases.ts';
 export * from './admin/command-line.ts';
 export { Users } from './admin/users.ts';

@@ -88,6 +88,11 @@ test.serial('a change tells its effect first, and a dry run changes nothing', as
     skipped: 0,
   });
   t.like(await api.ok('POST /groups/billing/reset?dryRun=true', { ...toStart, to: 'end' }), { skipped: 2 });
+  const preview = 'POST /groups/billing/reset?dryRun=true';
+  for (const to of ['begin', 0, '2020-01-01T00:00Z', '1h'])
+    t.like(await api.ok(preview, { ...toStart, to }), { repeated: 3, skipped: 0 });
+  for (const to of ['first', 1_800_000_000])
+    t.is(await api.outcome(preview, { ...toStart, to }), 'invalid-request');
   t.like(await api.ok('DELETE /topics/orders?dryRun=true'), { messages: 5, groups: ['billing'] });
   await api.ok('PATCH /topics/orders?dryRun=true', { queues: 1 });
   await api.ok('PATCH /groups/billing?dryRun=true', { paused: true });

@@ -14,7 +14,7 @@ export { isObject } from './is-object.ts';
 export { ThrottledWarnings } from './throttled-warnings.ts';
 export * from './text/words.ts';
 export * from './time/turns.ts';
-export { readCompactTime, readTime } from './text/typed-time.ts';
+export { readCompactTime, readMoment, readTime } from './text/typed-time.ts';
 export * from './time/waiting.ts';
 export { LinkedQueue, type Link } from './linked-queue.ts';
 export { systemErrorIn } from './system/error-texts.ts';

@@ -5,10 +5,16 @@ import {
   type DescribedTask,
   type ResetFacts,
 } from '@ledgermq/admin/internal';
-import type { Administration, BrokerSelection, QueueReset } from '@ledgermq/client/internal';
+import {
+  readResetPosition,
+  type Administration,
+  type BrokerSelection,
+  type QueueReset,
+} from '@ledgermq/client/internal';
 import { countText } from '@ledgermq/platform/internal';
+import { InvalidArgumentError } from 'commander';
 import { topicOption } from '../options/common-options.ts';
-import { momentOption, wholeNumber } from '../options/values.ts';
+import { wholeNumber } from '../options/values.ts';
 import { print, warn } from '../screen/output.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
@@ -19,7 +25,7 @@ interface ResetOptions extends ConfirmOptions, BrokerSelection {
   readonly topic: string;
   readonly toStart?: true;
   readonly toEnd?: true;
-  readonly toTime?: number;
+  readonly toTime?: 'start' | 'end' | number;
   readonly toOffset?: number;
   readonly queue?: number;
   readonly dryRun: boolean;
@@ -44,7 +50,7 @@ export function addReset(groups: ClusterCommand): void {
     .option(
       '-s, --to-time <time>',
       'to the first message since then: 10m, 2h, or "2026-12-24 18:00"',
-      momentOption,
+      positionOption,
     )
     .option('--to-offset <offset>', 'to this offset, usually with --broker and --queue', wholeNumber)
     .option('--queue <id>', 'only this queue of each broker group', wholeNumber)
@@ -57,6 +63,12 @@ export function addReset(groups: ClusterCommand): void {
       'ledgermq groups reset billing -t orders --to-offset 120 --broker broker-a --queue 3',
     )
     .administer(reset);
+}
+
+function positionOption(text: string): 'start' | 'end' | number {
+  const reading = readResetPosition(text, Date.now());
+  if (reading.type === 'invalid') throw new InvalidArgumentError(`${reading.problem}.`);
+  return reading.to;
 }
 
 async function reset(admin: Administration, group: string, options: ResetOptions): Promise<void> {

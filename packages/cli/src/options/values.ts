@@ -1,9 +1,6 @@
 import { UsageError } from '@ledgermq/admin/internal';
-import { readTime, UNITS_MS } from '@ledgermq/platform/internal';
+import { readMoment, UNITS_MS } from '@ledgermq/platform/internal';
 import { InvalidArgumentError } from 'commander';
-
-/** `202612241800` is meant as a date, but would be milliseconds in 1976. */
-const DATE_AS_NUMBER = /^20\d\d(0[1-9]|1[0-2])\d{6}(\d\d)?$/;
 
 export function wholeNumber(text: string): number {
   if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError('expected a whole number.');
@@ -28,12 +25,7 @@ export function duration(text: string): number {
  * unless it has a zone.
  */
 export function moment(text: string, now: number = Date.now()): number {
-  if (text === 'now') return now;
-  if (/^\d{12,14}$/.test(text) && !DATE_AS_NUMBER.test(text)) return Number(text);
-  if (/^\d+(?:\.\d+)?(ms|s|m|h|d)$/.test(text)) return now - duration(text);
-  const reading = readTime(text);
-  if (reading === null)
-    throw new InvalidArgumentError('expected 10m (ago), "2026-12-24 18:00", or milliseconds since 1970.');
+  const reading = readMoment(text, now);
   if (reading.type === 'invalid') throw new InvalidArgumentError(`${reading.problem}.`);
   return reading.ms;
 }

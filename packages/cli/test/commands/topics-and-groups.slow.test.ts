@@ -83,6 +83,10 @@ test('a group is reset after a preview', async (t) => {
   t.regex((await cluster.run(['lag', '-t', 'payments'])).stdout, /billing/);
   await cluster.run(['groups', 'delete', 'stranger', '--yes']);
   t.regex((await cluster.run([...reset, '--to-end', '--yes'])).stdout, /skips 6 messages/);
+  t.regex(
+    (await cluster.run([...reset, '--to-time', '1800000000', '--dry-run'])).stderr,
+    /is not start, end or a time/,
+  );
   t.regex((await cluster.run([...reset, '--to-time', '1h', '--yes'])).stdout, /consumes 10 messages again/);
   t.deepEqual((await receive(cluster, 'billing', 'payments', 10)).length, 10);
   t.is((await cluster.run([...reset, '--to-start', '--to-end'])).code, 2);

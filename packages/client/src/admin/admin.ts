@@ -1,4 +1,4 @@
-import { types } from 'node:util';
+import { inspect } from 'node:util';
 import {
   newRetryPolicyFault,
   type MessageQueue,
@@ -30,6 +30,7 @@ import { throughRetirement } from './through-retirement.ts';
 import type { Explanation } from './explain/explanation.ts';
 import { divideLimits, type LimitsDivision } from './groups/group-limits.ts';
 import { setAsideIn } from './groups/offsets.ts';
+import { readResetPosition } from './groups/reset-position.ts';
 import type { PurgeResult } from './topics/purges.ts';
 import { describeTopic, type TopicDescription } from './topics/describe-topic.ts';
 import { TopicGrowth, type EnsureTopicOptions } from './topics/ensure-topic.ts';
@@ -137,10 +138,17 @@ export interface ExplainOptions {
 }
 
 /**
- * Where a consumer group continues in each queue: `'begin'` for the oldest stored message, `'end'` for the
- * next message that will be stored, or a `Date` for the first message stored at or after that time.
+ * Where a consumer group continues in each queue: `'start'`, `'begin'` or 0 for the oldest stored message, `'end'` for the next
+ * message that will be stored, or a time for the first message stored at or after it. A time is a `Date`, ms since 1970, a text such as
+ * `'2026-12-24T18:00Z'`, which is local unless it has a zone, or a time before now such as `'10m'`.
  */
-export type ResetPosition = 'begin' | 'end' | Date;
+export type ResetPosition = 'start' | 'begin' | 'end' | Date | number | (string & {});
+
+/** Options of `resetOffsets` and `deleteTopic`. */
+export interface DryRunOptions {
+  /** Changes nothing, and returns what the call would do. Default false. */
+  readonly dryRun?: boolean | undefined;
+}
 
 const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   maxReconsumeTimes: true,
@@ -148,6 +156,7 @@ const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   limits: true,
   ...GROUP_OPTIONS,
 };
+const DRY_RUN_OPTIONS: Names<DryRunOptions> = { dryRun: true };
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
 
 /**
@@ -234,9 +243,27 @@ export class DefaultMQAdmin implements AsyncDisposable {
     return { topic: name, queues: found };
   }
 
-  /** Deletes a topic with all its messages. Succeeds if it does not exist. */
-  async deleteTopic(topic: string | Topic<unknown>): Promise<void> {
-    await this.#admin.topics.delete(nameOf(topic), await this.#brokers());
+  /** Deletes nothing, and returns the number of stored messages that deleting the topic would remove. */
+  deleteTopic(
+    topic: string | Topic<unknown>,
+    options: { readonly dryRun: true },
+  ): Promise<{ readonly messages: number }>;
+  /** Deletes a topic with all its messages, unless `dryRun` is set. Succeeds if it does not exist. */
+  deleteTopic(topic: string | Topic<unknown>, options?: DryRunOptions): Promise<void>;
+  async deleteTopic(
+    topic: string | Topic<unknown>,
+    options: DryRunOptions = {},
+  ): Promise<{ readonly messages: number } | void> {
+    const dryRun = isDryRun(options);
+    const name = nameOf(topic);
+    const brokers = await this.#brokers();
+    if (!dryRun) {
+      await this.#admin.topics.delete(name, brokers);
+      return undefined;
+    }
+    const holders = brokersOf(await this.#admin.topics.find(name, brokers));
+    const queues = holders.length === 0 ? [] : (await this.#admin.topics.stats(name, holders)).queues;
+    return { messages: queues.reduce((sum, { minOffset, maxOffset }) => sum + maxOffset - minOffset, 0) };
   }
 
   /**
@@ -369,23 +396,34 @@ export class DefaultMQAdmin implements AsyncDisposable {
 
   /**
    * Resets the offsets of a group in all queues of a topic. Running members are notified and resume immediately. Returns the new
-   * offset of each queue.
+   * offset of each queue. With `dryRun`, it returns these offsets and changes nothing.
    *
-   * @throws MQClientException if the group or the topic does not exist.
+   * @throws MQClientException if the group or the topic does not exist, or if `to` is no position.
    */
   async resetOffsets(
     group: string,
     topic: string | Topic<unknown>,
     to: ResetPosition,
+    options: DryRunOptions = {},
   ): Promise<{ readonly messageQueue: MessageQueue; readonly offset: number }[]> {
+    const dryRun = isDryRun(options);
+    const position = readResetPosition(to, this.#cluster.ports.clock.now());
+    if (position.type === 'invalid') throw badOptions(position.problem);
     await this.#brokers();
     const name = nameOf(topic);
     const route = await this.#cluster.routes.refresh(name);
     if (route === null) throw new NotFoundError('topic', name);
     await this.#admin.groups.require(group);
-    const position = types.isDate(to) ? to.getTime() : to === 'begin' ? 'start' : 'end';
+    const reset = { group, topic: name, to: position.to };
     const brokers = brokersOf(route.subscribeQueues);
-    const offsets = await this.#admin.offsets.reset({ group, topic: name, to: position }, brokers);
+    if (dryRun) {
+      const planned = await this.#admin.offsets.planReset(reset, brokers);
+      return planned.map(({ brokerName, queueId, toOffset }) => ({
+        messageQueue: { topic: name, brokerName, queueId },
+        offset: toOffset,
+      }));
+    }
+    const offsets = await this.#admin.offsets.reset(reset, brokers);
     return offsets.map(([messageQueue, offset]) => ({ messageQueue, offset }));
   }
 
@@ -436,6 +474,16 @@ export class DefaultMQAdmin implements AsyncDisposable {
     if (signal?.aborted === true) throw shutDownError();
     return this.#search.find(this.#cluster.ports.clock.monotonic() + this.#timeoutMs, signal);
   }
+}
+
+/** Whoever asks for a dry run in another way must not get the change. */
+function isDryRun(options: DryRunOptions): boolean {
+  if (typeof options !== 'object' || options === null)
+    throw badOptions(`expected options such as { dryRun: true }, not ${inspect(options)}`);
+  requireNames(options, DRY_RUN_OPTIONS);
+  const { dryRun = false } = options;
+  if (typeof dryRun !== 'boolean') throw badOptions(`dryRun must be true or false, not ${inspect(dryRun)}`);
+  return dryRun;
 }
 
 function describeGroup(config: SubscriptionGroupConfig): GroupDescription {

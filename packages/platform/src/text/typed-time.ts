@@ -17,6 +17,8 @@ const DATE_TIME =
   /^(?<year>\d{4})-(?<month>\d\d)-(?<day>\d\d)(?:[T #](?<hour>\d\d):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(?<fraction>\d{1,9})|:(?<ms>\d{1,3}))?)?)?(?<offset>Z|[+-]\d\d:?\d\d)?$/;
 /** `yyyyMMddHHmmss` in local time, as RocketMQ's clients take it. */
 const COMPACT = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/;
+/** `202612241800` is meant as a date, but would be milliseconds in 1976. */
+const DATE_AS_NUMBER = /^20\d\d(0[1-9]|1[0-2])\d{6}(\d\d)?$/;
 
 /** `Temporal.Now.timeZoneId` would not do: it is UTC for `TZ=CST-8`, while `Date`, and so all that we print, follows that rule. */
 function offsetOfProcess(ms: number): number {
@@ -53,6 +55,19 @@ export function readTime(text: string, localOffset: LocalOffset = offsetOfProces
 /** Reads `yyyyMMddHHmmss` in local time, or any form that `readTime` reads. Returns null for another form. */
 export function readCompactTime(text: string, localOffset?: LocalOffset): TimeReading | null {
   return readTime(text.replace(COMPACT, '$1-$2-$3 $4:$5:$6'), localOffset);
+}
+
+/**
+ * Reads a moment: `now`, a time before `now` such as `10m`, ms since 1970, or any form that `readTime` reads. A number needs 12 to 14
+ * digits, because others are seconds, microseconds or offsets.
+ */
+export function readMoment(text: string, now: number): TimeReading {
+  if (text === 'now') return { type: 'time', ms: now };
+  if (/^\d{12,14}$/.test(text) && !DATE_AS_NUMBER.test(text)) return { type: 'time', ms: Number(text) };
+  const ago = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text);
+  if (ago !== null)
+    return { type: 'time', ms: now - Number(ago[1]) * UNITS_MS[ago[2] as keyof typeof UNITS_MS] };
+  return readTime(text) ?? invalid('expected 10m (ago), "2026-12-24 18:00", or milliseconds since 1970');
 }
 
 /** @param wall what the local clocks show, as a time in UTC */

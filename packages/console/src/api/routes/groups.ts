@@ -13,7 +13,7 @@ import {
   type GroupQueue,
   type GroupSummary,
 } from '@ledgermq/admin/internal';
-import { brokersOf } from '@ledgermq/client/internal';
+import { brokersOf, readResetPosition } from '@ledgermq/client/internal';
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import type { GroupOnBroker } from '@ledgermq/client/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
@@ -114,7 +114,10 @@ export const groupRoutes: readonly Route[] = [
     body: Reset,
     answer: ResetResult,
     async handle(call) {
-      const [{ group }, { topic, to }] = [call.params, call.body];
+      const [{ group }, { topic }] = [call.params, call.body];
+      const position = readResetPosition(call.body.to, call.caller.admin.cluster.ports.clock.now());
+      if (position.type === 'invalid') throw new Problem('invalid-request', `to: ${position.problem}`);
+      const { to } = position;
       const done = await perform(call, resetGroup(call.caller.admin, { group, topic, to }));
       const target = typeof to === 'number' ? ['--to-time', new Date(to).toISOString()] : [`--to-${to}`];
       return {

@@ -144,7 +144,11 @@ export type GroupChange = Static<typeof GroupChange>;
 export const Reset = input({
   topic: TopicName,
   to: Type.Union([
-    Type.Enum(['start', 'end']),
+    Type.String({
+      description:
+        '`start`, `end`, a time such as `2026-12-24T18:00Z`, or `10m` for ten minutes ago. A time without a zone is local to the console.',
+      maxLength: 64,
+    }),
     Type.Integer({
       description: 'The first message that was stored since then, in ms since 1970.',
       minimum: 0,

@@ -1,0 +1,23 @@
+import { inspect, types } from 'node:util';
+import { readMoment } from '@ledgermq/platform/internal';
+
+/** Where a reset goes, with a time in ms since 1970, or a clause that shows the right forms. */
+export type ResetReading =
+  | { readonly type: 'position'; readonly to: 'start' | 'end' | number }
+  | { readonly type: 'invalid'; readonly problem: string };
+
+/** Reads the target of a reset for the library, the HTTP API and the command line. */
+export function readResetPosition(given: unknown, now: number): ResetReading {
+  if (types.isDate(given) && !Number.isNaN(given.getTime())) return atTime(given.getTime());
+  const text = typeof given === 'string' ? given : inspect(given);
+  if (text === 'start' || text === 'begin' || text === '0') return { type: 'position', to: 'start' };
+  if (text === 'end') return { type: 'position', to: 'end' };
+  const reading = readMoment(text, now);
+  if (reading.type === 'time') return atTime(reading.ms);
+  return { type: 'invalid', problem: `${inspect(given)} is not start, end or a time: ${reading.problem}` };
+}
+
+/** Brokers would take a negative time for the end of the queue. */
+function atTime(ms: number): ResetReading {
+  return { type: 'position', to: ms < 1 ? 'start' : Math.floor(ms) };
+}
