@@ -126,7 +126,7 @@ function optionsPage() {
     '# Client options',
     `The options of \`@ledgermq/client\`; [the guide](../README.md#writing-applications) shows them in use. A constructor ignores the options of other
 kinds of clients, so one object can serve all, except that a \`Worker\` or \`SimpleConsumer\` refuses \`orderly\` and broadcasting.
-A constructor warns of a name that no client has, and throws \`ERR_MQ_BAD_OPTIONS\` for an invalid value.`,
+A constructor throws \`ERR_MQ_BAD_OPTIONS\` for an invalid value, and for a name that no client has.`,
     GENERATED,
     ...Object.entries(HEADINGS).map(optionSection),
   ];

@@ -32,6 +32,7 @@ export type * from './admin/messages/transactions.ts';
 export { AccessDeniedException } from './network/access-denied.ts';
 export { asError, badOptions, MQBrokerException, MQError } from './errors.ts';
 export { unlessRetiring } from './network/topic-growth.ts';
+export { requireNames, type Names } from './options/option-names.ts';
 export { portsWithTls } from './options/tls-option.ts';
 export { queueKey } from './network/message-queue.ts';
 export { messageFault } from './producer/outgoing-message.ts';

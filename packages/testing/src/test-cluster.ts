@@ -1,7 +1,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Administration, Cluster, portsWithTls } from '@ledgermq/client/internal';
+import { Administration, Cluster, portsWithTls, requireNames, type Names } from '@ledgermq/client/internal';
 import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from '@ledgermq/cluster';
 import type { CertificateFiles, LocalTls, ServerProcess } from '@ledgermq/cluster';
 import type { Credentials } from '@ledgermq/protocol/internal';
@@ -33,6 +33,14 @@ export interface DrainOptions {
   readonly timeout?: number | undefined;
 }
 
+const CLUSTER_OPTIONS: Names<TestClusterOptions> = {
+  nodes: true,
+  groups: true,
+  tls: true,
+  credentials: true,
+  broker: true,
+};
+const DRAIN_OPTIONS: Names<DrainOptions> = { timeout: true };
 const MASTER_MS_MAX = 30_000;
 const DRAIN_MS = 30_000;
 const STATUS_MS_MAX = 1_000;
@@ -94,6 +102,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Starts a cluster for a test. Applications call `startTestCluster`, which does the same. */
   static async start(options: TestClusterOptions = {}): Promise<TestCluster> {
+    requireNames(options, CLUSTER_OPTIONS);
     const { nodes = 1, groups = 1, broker = {} } = options;
     const dataDir = mkdtempSync(join(tmpdir(), 'ledgermq-test-'));
     const cleaner = new Cleaner(dataDir);
@@ -235,7 +244,9 @@ export class TestCluster implements AsyncDisposable {
    *
    * @throws Error after the timeout, or if the group does not exist.
    */
-  async drained(consumerGroup: string, { timeout = DRAIN_MS }: DrainOptions = {}): Promise<void> {
+  async drained(consumerGroup: string, options: DrainOptions = {}): Promise<void> {
+    requireNames(options, DRAIN_OPTIONS);
+    const { timeout = DRAIN_MS } = options;
     const deadline = monotonic() + timeout;
     await this.#administer(async (admin) => {
       for (; ; await delay(POLL_MS)) {

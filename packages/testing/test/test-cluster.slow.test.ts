@@ -73,3 +73,9 @@ withProc('a killed test process leaves nothing behind, not even a suspended node
   t.false(existsSync(dataDir));
   t.deepEqual(processesOf(dataDir), []);
 });
+
+test('an unknown option is an error', async (t) => {
+  await t.throwsAsync(startTestCluster({ node: 3 } as object), {
+    message: 'node is unknown; did you mean nodes?',
+  });
+});

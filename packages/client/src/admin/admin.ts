@@ -192,7 +192,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
     const ports = portsOf(options);
     const faults: string[] = [];
     const config = parseClientOptions(options, faults, ports);
-    checkOptionNames(options, config.logger);
+    checkOptionNames(options, faults);
     requireNoFaults(faults);
     this.#config = config;
     this.#timeoutMs = options.timeout ?? START_TIMEOUT_MS;

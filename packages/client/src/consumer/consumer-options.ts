@@ -192,7 +192,7 @@ export function parseConsumerOptions(
   if (!(rebalanceLockInterval >= 1000 && rebalanceLockInterval < rebalanceLockMaxLiveTime)) {
     faults.push('rebalanceLockInterval must be at least 1000 ms and less than rebalanceLockMaxLiveTime');
   }
-  checkOptionNames(options, config.logger);
+  checkOptionNames(options, faults);
   requireNoFaults(faults);
   return Object.freeze(config);
 }

@@ -47,7 +47,7 @@ export function parseLitePullOptions(
   requireWithin(faults, 'pullBatchSize', config.pullBatchSize, 1, 1024);
   requireWithin(faults, 'pollTimeoutMillis', pollTimeoutMillis, 0, 0x7fffffff);
   requireInterval(faults, 'autoCommitIntervalMillis', autoCommitIntervalMillis);
-  checkOptionNames(options, config.logger);
+  checkOptionNames(options, faults);
   requireNoFaults(faults);
   return Object.freeze(config);
 }

@@ -40,6 +40,8 @@ export function subscriptionOf<T>(
   third: MessageHandler<T> | undefined,
   defaultOrder: ConsumeOrder,
 ): SubscriptionInit {
+  if (typeof second === 'function' && third !== undefined)
+    throw badOptions('the handler is the last argument: subscribe(topic, selector, handler)');
   const handler = typeof second === 'function' ? second : third;
   const isSelector = typeof second === 'string' || second instanceof MessageSelector;
   const asked: SubscribeOptions = isSelector

@@ -115,7 +115,7 @@ function leaseConfigOf(
   if (shared.messageModel === 'BROADCASTING') faults.push('leases cannot broadcast: use a Consumer');
   if ('orderly' in options && options.orderly === true)
     faults.push("orderly does not apply to leases: subscribe with { order: 'key' } or { order: 'queue' }");
-  checkOptionNames(options, shared.logger);
+  checkOptionNames(options, faults);
   return {
     ...shared,
     leaseTime,

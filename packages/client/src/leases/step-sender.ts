@@ -10,13 +10,12 @@ import {
 import { asError, MQClientException, MQError } from '../errors.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
-import { NameCheck } from '../options/option-names.ts';
-import { MESSAGE_HINTS, SEND_OPTION_HINTS } from '../producer/foreign-fields.ts';
+import { requireNames } from '../options/option-names.ts';
+import { SEND_OPTION_HINTS } from '../producer/foreign-fields.ts';
 import { readMessage } from '../producer/message-input.ts';
 import {
   encodeMessage,
   MAX_MESSAGE_SIZE,
-  MESSAGE_NAMES,
   type MessageInit,
   type OutgoingMessage,
 } from '../producer/outgoing-message.ts';
@@ -56,9 +55,6 @@ const PASSING: readonly number[] = [ResponseCode.SYSTEM_BUSY, ResponseCode.SERVI
 export class StepSender {
   readonly #ports: SettlerPorts;
   readonly #ids: UniqKeyGenerator;
-  readonly #names: NameCheck;
-  /** The check that warns of any option, because `emit` has none. */
-  readonly #optionNames: NameCheck;
   readonly #frames: OutputFrames;
   readonly #placement: OutputPlacement;
   #waiting: WaitingStep[] = [];
@@ -67,8 +63,6 @@ export class StepSender {
     this.#ports = ports;
     this.#frames = new OutputFrames(ports);
     this.#placement = new OutputPlacement(ports, this.#frames);
-    this.#names = new NameCheck(Object.keys(MESSAGE_NAMES), ports.config.logger, 'misspelt', MESSAGE_HINTS);
-    this.#optionNames = new NameCheck([], ports.config.logger, 'unknown', SEND_OPTION_HINTS);
     this.#ids = new UniqKeyGenerator({
       fillRandom: (target) => process.fillUnique(target),
       now: () => clock.now(),
@@ -80,10 +74,9 @@ export class StepSender {
    *
    * @throws MQClientException ERR_MQ_BAD_MESSAGE
    */
-  readonly encode = (message: MessageInit, ignored: object): Output => {
+  readonly encode = (message: MessageInit, options: object): Output => {
     const { config, clock } = this.#ports;
-    this.#names.check(message);
-    this.#optionNames.check(ignored);
+    requireNames(options, {}, SEND_OPTION_HINTS);
     const traced = readMessage(message, config.openTelemetry);
     const output = encodeMessage(traced, this.#ids.next(), clock.now(), ENCODING);
     if (config.openTelemetry === null) return output;

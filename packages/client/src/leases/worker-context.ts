@@ -44,8 +44,8 @@ export interface WorkerContext extends ConsumeContext {
  */
 export type WorkerHandler<T = Buffer> = (message: MessageExt<T>, context: WorkerContext) => unknown;
 
-/** Checks and encodes an output. `ignored` has the options that a JavaScript caller has passed. */
-type OutputEncoder = (message: MessageInit, ignored: object) => OutgoingMessage;
+/** Checks and encodes an output. It refuses any `options`, which only a JavaScript caller can pass. */
+type OutputEncoder = (message: MessageInit, options: object) => OutgoingMessage;
 
 const STEP_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -78,10 +78,10 @@ export class StepContext extends CallContext implements WorkerContext {
     super.end();
   }
 
-  #add(message: MessageInit, ignored: object): void {
+  #add(message: MessageInit, options: object): void {
     if (this.#hasEnded) throw badMessage('emit was called after its handler had ended');
     if ((message.messageQueue ?? null) !== null) throw badMessage('an output cannot have a messageQueue');
-    const encoded = this.#encode(message, ignored);
+    const encoded = this.#encode(message, options);
     const outputs = [...(this.#lease.outputs ?? []), encoded];
     if (
       outputs.length > STEP_OUTPUTS_MAX ||

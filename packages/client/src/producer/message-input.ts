@@ -5,6 +5,7 @@ import { MessageProperty } from '@ledgermq/protocol';
 import { DeadLetterFailure, JobProperty } from '@ledgermq/protocol/internal';
 import { asError, type MQError } from '../errors.ts';
 import { withTraceContext, type OpenTelemetry } from '../options/telemetry.ts';
+import { refuseForeignFields } from './foreign-fields.ts';
 import { badMessage, copyBody, MESSAGE_NAMES, type MessageInit } from './outgoing-message.ts';
 
 type Fields = Record<string, unknown>;
@@ -29,6 +30,7 @@ const NO_TEXT = /(^|,)\[object \w+](,|$)/;
 export function readMessage(given: MessageInit, openTelemetry: OpenTelemetry | null): MessageInit {
   if (typeof given !== 'object' || given === null)
     throw badMessage(`expected a message, { topic, body }, not ${String(given)}`);
+  refuseForeignFields(given);
   if (isRegular(given)) return withTraceContext(given, openTelemetry);
   // The trace context in forwarded properties is that of the earlier send.
   return withTraceContext(converted(given), openTelemetry, types.isMap(given.properties));

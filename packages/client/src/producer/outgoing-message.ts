@@ -78,7 +78,7 @@ export interface ValueInit<T> extends MessageDetails {
   readonly value: T;
 }
 
-/** Other properties are ignored, so that rows of a database can be sent. */
+/** The fields of a message. `refuseForeignFields` judges any others. */
 export const MESSAGE_NAMES: Names<MessageInit> = {
   topic: true,
   body: true,

@@ -6,7 +6,8 @@ import {
   type ClientConfig,
   type ClientOptions,
 } from '../options/config.ts';
-import { checkOptionNames, NameCheck, type Names } from '../options/option-names.ts';
+import { checkOptionNames, type Names } from '../options/option-names.ts';
+import { unknownText } from '../options/unknown-name.ts';
 import { MAX_MESSAGE_SIZE } from './outgoing-message.ts';
 import type { MessageQueueSelector } from './queue-selector.ts';
 import type { BatchLimits } from './turn-batcher.ts';
@@ -104,9 +105,11 @@ export function parseProducerOptions(
 ): ProducerConfig {
   const faults: string[] = [];
   const client = parseClientOptions(options, faults, ports);
-  checkOptionNames(options, client.logger);
+  checkOptionNames(options, faults);
   const asked = typeof options.batch === 'object' ? { ...options.batch } : {};
-  new NameCheck(Object.keys(BATCH_DEFAULTS), client.logger).check(asked);
+  for (const name of Object.keys(asked))
+    if (!Object.hasOwn(BATCH_DEFAULTS, name))
+      faults.push(`batch: ${unknownText(name, Object.keys(BATCH_DEFAULTS))}`);
   const batch: BatchLimits = {
     maxMessages: asked.maxMessages ?? BATCH_DEFAULTS.maxMessages,
     maxBytes: asked.maxBytes ?? BATCH_DEFAULTS.maxBytes,

@@ -32,6 +32,7 @@ import {
   type SendOutcome,
 } from '../errors.ts';
 import { reasonOf, withReason } from '../network/failure-reason.ts';
+import { refuseForeignFields } from './foreign-fields.ts';
 import { readProperties } from './message-input.ts';
 import { badMessage, type MessageInit } from './outgoing-message.ts';
 import type { SendOptions } from './producer-options.ts';
@@ -118,11 +119,11 @@ export class RequestReply {
     return promise;
   }
 
-  async #reply(
-    request: MessageExt<unknown>,
-    { body, properties }: ReplyInit,
-    promise: () => Promise<void>,
-  ): Promise<void> {
+  async #reply(request: MessageExt<unknown>, reply: ReplyInit, promise: () => Promise<void>): Promise<void> {
+    if (typeof reply !== 'object' || reply === null || ArrayBuffer.isView(reply))
+      throw badMessage('expected a reply, { body }');
+    refuseForeignFields(reply);
+    const { body, properties } = reply;
     const { properties: asked, brokerName } = request;
     const cluster = asked.get(MessageProperty.CLUSTER);
     const correlationId = asked.get(MessageProperty.CORRELATION_ID);

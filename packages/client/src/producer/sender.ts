@@ -21,7 +21,7 @@ import type { ShutdownOptions, StartOptions } from '../options/config.ts';
 import { asError, RemotingTooMuchRequestException, shutDownError } from '../errors.ts';
 import { OpenAttempts } from '../network/open-attempts.ts';
 import { HedgePolicy } from '../network/hedge-policy.ts';
-import { NameCheck, requireNames } from '../options/option-names.ts';
+import { requireNames } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { replicasInOrder } from '../network/replica-choice.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
@@ -30,7 +30,7 @@ import { atMost } from '../network/silence.ts';
 import { isObserved, observe } from '../options/telemetry.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { orAborted } from './abortable.ts';
-import { MESSAGE_HINTS, SEND_OPTION_HINTS } from './foreign-fields.ts';
+import { SEND_OPTION_HINTS } from './foreign-fields.ts';
 import { FlightLimit } from './flight-limit.ts';
 import { KeyOrder, type OpenFrame, type KeyPosition } from './key-order.ts';
 import { LoopStalls } from '../network/loop-stalls.ts';
@@ -41,7 +41,6 @@ import { OpenSend } from './open-send.ts';
 import {
   badMessage,
   encodeMessage,
-  MESSAGE_NAMES,
   type MessageInit,
   type OutgoingMessage,
   type ProtocolMarks,
@@ -90,10 +89,6 @@ export class Sender {
   readonly #windows: SendWindows;
   /** Of the sends without a `timeout`. */
   readonly #timeLimit: TimeLimit;
-  readonly #messageNames: NameCheck;
-  readonly #optionNames: NameCheck;
-  /** A one-way send has no options. */
-  readonly #onewayNames: NameCheck;
   readonly #openAttempts: OpenAttempts;
   readonly #handlers: Map<number, RequestHandler> = new Map();
   /** Addresses that one-way sends were written to. */
@@ -113,19 +108,6 @@ export class Sender {
     this.clock = clock;
     this.#clientPorts = ports;
     this.config = parseProducerOptions(producerGroup, options, ports);
-    this.#messageNames = new NameCheck(
-      Object.keys(MESSAGE_NAMES),
-      this.config.logger,
-      'misspelt',
-      MESSAGE_HINTS,
-    );
-    this.#optionNames = new NameCheck(
-      Object.keys(SEND_OPTIONS),
-      this.config.logger,
-      'unknown',
-      SEND_OPTION_HINTS,
-    );
-    this.#onewayNames = new NameCheck([], this.config.logger, 'unknown', SEND_OPTION_HINTS);
     this.#queues = new QueueSelector(this.config.batch?.maxMessages ?? 1, { clock, random });
     this.#flight = new FlightLimit(
       this.config.maxInFlight,
@@ -299,7 +281,7 @@ export class Sender {
     try {
       this.#ensureStarted();
       if (signal?.aborted === true) throw abortedBeforeSend(signal);
-      this.#optionNames.check(options);
+      requireNames(options, SEND_OPTIONS, SEND_OPTION_HINTS);
       if (options.timeout !== undefined) requireTimeout(options.timeout);
       const encoded = this.#encode(message, marks, options.messageQueueSelector !== undefined);
       const now = this.clock.monotonic();
@@ -328,8 +310,8 @@ export class Sender {
   }
 
   /** Not recorded in the message trace, because it is unknown whether the message was stored. */
-  async sendOneway(given: MessageInit, ignored: object): Promise<void> {
-    this.#onewayNames.check(ignored);
+  async sendOneway(given: MessageInit, options: object): Promise<void> {
+    requireNames(options, {}, SEND_OPTION_HINTS);
     const { openTelemetry, producerGroup } = this.config;
     const message = readMessage(given, openTelemetry);
     const { messageQueueSelector } = this.#withKeptQueue(given, {});
@@ -530,7 +512,6 @@ export class Sender {
   }
 
   #encode(message: MessageInit, marks: ProtocolMarks | null, hasSelector: boolean): OutgoingMessage {
-    this.#messageNames.check(message);
     const reason = typeof message.tags === 'string' && !this.#warnedOfTag ? tagFault(message.tags) : null;
     if (reason !== null) {
       this.#warnedOfTag = true;

@@ -168,15 +168,15 @@ test('outputs travel with the acknowledgement, and steps with the same topics sh
   t.deepEqual(settlements(), []);
 });
 
-test('fields of other queues get one warning, in an output and as options of emit', async (t) => {
-  const { start, stepped, logger } = await world(t, { count: 3 });
-  await start((_, { emit }) => (emit as (...all: object[]) => void)({ ...output, ttl: 5 }, { delay: 5 }));
+test('fields of other queues are errors, in an output and as options of emit', async (t) => {
+  const { start, stepped } = await world(t, { count: 3 });
+  await start((_, { emit }) => {
+    const untyped = emit as (...all: object[]) => void;
+    t.throws(() => untyped({ ...output, ttl: 5 }), { message: /ttl is unknown; there is no such field/ });
+    t.throws(() => untyped(output, { delay: 5 }), { message: /delay is unknown.*delayTimeMs/ });
+    emit(output);
+  });
   await stepped(1);
-  t.is(logger.lines.length, 2);
-  t.regex(
-    logger.lines.join('\n'),
-    /ttl is unknown; there is no such field.*\n.*delay is unknown.*delayTimeMs/,
-  );
 });
 
 test('a handler that fails, or asks for a retry, stores nothing', async (t) => {
@@ -192,7 +192,7 @@ test('a handler that fails, or asks for a retry, stores nothing', async (t) => {
 });
 
 test('emit throws for an invalid message, beyond its limits, and after its handler', async (t) => {
-  const { start, stepped, steps, logger } = await world(t, { count: 3 });
+  const { start, stepped, steps } = await world(t, { count: 3 });
   const refused = (message: RegExp) => ({ code: 'ERR_MQ_BAD_MESSAGE', message });
   const large = { ...output, body: randomBytes(3 * 2 ** 20) };
   const emits: WorkerContext['emit'][] = [];
@@ -203,7 +203,8 @@ test('emit throws for an invalid message, beyond its limits, and after its handl
     t.throws(() => emit({ ...output, messageQueue }), refused(/messageQueue/));
     t.throws(() => emit({ ...output, topic: 'a,b' }), refused(/a,b|topic/));
     const misspelt = { ...output, deduplicationkey: 'k' };
-    const next = (at: number) => [misspelt, { ...output, topic: `topic${at}` }, large][queueOffset] ?? output;
+    t.throws(() => emit(misspelt), refused(/did you mean deduplicationKey/));
+    const next = (at: number) => [output, { ...output, topic: `topic${at}` }, large][queueOffset] ?? output;
     const allowed = [256, 32, 2][queueOffset] ?? 0;
     for (let at = 0; at < allowed; at += 1) emit(next(at));
     t.throws(() => emit(next(allowed)), refused(/a handler can emit/));
@@ -216,7 +217,6 @@ test('emit throws for an invalid message, beyond its limits, and after its handl
     [256, 32, 2],
   );
   t.throws(() => emits[0]?.(output), refused(/after its handler/));
-  t.regex(logger.lines.join(), /a property is ignored.*deduplicationKey/);
 });
 
 test('a step without an answer, or at a busy broker, is repeated unchanged', async (t) => {

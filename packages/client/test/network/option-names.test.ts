@@ -18,10 +18,13 @@ function warnings(): { readonly logger: Logger; readonly reasons: string[] } {
 }
 
 for (const [name, create] of Object.entries(CLIENTS)) {
-  test(`${name}: an unknown option gets a warning that names the right one, and the options of other clients get none`, async (t) => {
+  test(`${name}: an unknown option is an error that names the right one, and the options of other clients pass`, async (t) => {
     const code = 'ERR_MQ_BAD_OPTIONS';
     const { logger, reasons } = warnings();
-    await create({ logger, namesrvAdr: 'a:1', colour: 1 }).shutdown();
+    t.throws(() => create({ logger, namesrvAdr: 'a:1', colour: 1 }), {
+      code,
+      message: 'namesrvAdr is unknown; did you mean namesrvAddr?; colour is unknown',
+    });
     for (const namesrvAddr of ['http://127.0.0.1:9876', '127.0.0.1', 'a:99999', '::1']) {
       t.throws(() => create({ namesrvAddr }), { code, message: /is not host:port/ }, namesrvAddr);
     }
@@ -32,22 +35,37 @@ for (const [name, create] of Object.entries(CLIENTS)) {
       autoCommit: true,
     };
     await create({ ...options, logger }).shutdown();
-    t.deepEqual(reasons, ['namesrvAdr is unknown; did you mean namesrvAddr?', 'colour is unknown']);
+    t.deepEqual(reasons, []);
   });
 }
 
-test('a producer warns once of misspelt properties of messages and of unknown options', async (t) => {
-  const { logger, reasons } = warnings();
-  await using producer = new Producer('shop', { logger, batch: { maxByte: 5 } as object });
+test('a producer refuses misspelt fields of messages and unknown options', async (t) => {
+  t.throws(() => new Producer('shop', { batch: { maxByte: 5 } as object }), {
+    message: 'batch: maxByte is unknown; did you mean maxBytes?',
+  });
+  await using producer = new Producer('shop', { logger: false });
+  const message = { topic: 'orders', body: '' };
+  await t.throwsAsync(producer.send(message, { timout: 5 } as object), {
+    message: 'timout is unknown; did you mean timeout?',
+  });
+  for (const [name, right] of Object.entries({
+    delayTimeMS: 'delayTimeMs',
+    tag: 'tags',
+    sharding_key: 'shardingKey',
+  }))
+    await t.throwsAsync(producer.send({ ...message, [name]: 5 }), {
+      code: 'ERR_MQ_BAD_MESSAGE',
+      message: `${name} is unknown; did you mean ${right}?`,
+    });
+});
+
+test('the unrelated columns of a row pass', async (t) => {
+  await using producer = new Producer('shop', { logger: false });
+  const columns = { id: 1, sent_at: 5, topicId: 2, priorityId: 3, flat: true, ttl: null, jobId: 'a' };
   // The body is checked after the names, and before anything is sent.
-  const row = { topic: 'orders', body: '', delayTimeMS: 5, sent_at: null };
-  for (let i = 0; i < 2; i += 1)
-    await t.throwsAsync(producer.send(row, { timout: 5 } as object), { message: 'the body is empty' });
-  t.deepEqual(reasons, [
-    'maxByte is unknown; did you mean maxBytes?',
-    'timout is unknown; did you mean timeout?',
-    'delayTimeMS is unknown; did you mean delayTimeMs?',
-  ]);
+  await t.throwsAsync(producer.send({ ...columns, topic: 'orders', body: '', deduplicationKey: 'a' }), {
+    message: 'the body is empty',
+  });
 });
 
 test('a subscription with a wildcard in a tag gets a warning, and null selects all tags', async (t) => {
@@ -72,28 +90,28 @@ test('misspelt options of start and subscribe are errors', async (t) => {
   t.throws(() => consumer.subscribe('orders', { ordr: 'key' } as object, () => undefined), {
     message: 'ordr is unknown; did you mean order?',
   });
+  t.throws(() => consumer.subscribe('orders', (() => undefined) as never, { order: 'key' } as never), {
+    message: /the handler is the last argument/,
+  });
   await t.throwsAsync(consumer.subscribe('orders', () => undefined).start(options), expected);
 });
 
-test('fields of other queues get one warning that names the right field, or says that there is none', async (t) => {
-  const { logger, reasons } = warnings();
-  await using producer = new Producer('shop', { logger });
+test('a field of other queues is an error that names the right field, or says that there is none', async (t) => {
+  await using producer = new Producer('shop', { logger: false });
   const message = { topic: 'orders', body: '' };
-  const foreign = { ...message, ttl: 5, delay: 5, attempts: 5 };
   const sendOneway = producer.sendOneway.bind(producer) as (...all: object[]) => Promise<void>;
-  for (let i = 0; i < 2; i += 1) {
-    await t.throwsAsync(producer.send(foreign));
-    await t.throwsAsync(producer.send(message, { delay: 5, priority: 1 } as object));
-    await t.throwsAsync(sendOneway(message, { ttl: 5 }));
+  const expected = {
+    ttl: /^ttl .*no such field/,
+    delay: /^delay .*delayTimeMs/,
+    attempts: /^attempts .*no such field.*maxReconsumeTimes/,
+    jobId: /^jobId .*deduplicationKey/,
+  };
+  for (const [name, text] of Object.entries(expected)) {
+    await t.throwsAsync(producer.send({ ...message, [name]: 5 }), { message: text });
+    await t.throwsAsync(producer.send(message, { [name]: 5 }), { message: text });
+    await t.throwsAsync(sendOneway(message, { [name]: 5 }), { message: text });
   }
-  const expected = [
-    /^ttl .*no such field/,
-    /^delay .*delayTimeMs/,
-    /^attempts .*no such field.*maxReconsumeTimes/,
-    /^delay .*delayTimeMs/,
-    /^priority .*field of the message/,
-    /^ttl .*no such field/,
-  ];
-  t.is(reasons.length, expected.length);
-  for (const [at, pattern] of expected.entries()) t.regex(reasons[at] ?? '', pattern);
+  await t.throwsAsync(producer.send(message, { priority: 1 } as object), {
+    message: /^priority .*field of the message/,
+  });
 });
