@@ -123,7 +123,8 @@ export class DefaultLitePullConsumer<T = unknown>
   }
 
   /**
-   * Subscribes to a topic, or replaces its subscription. The selector is `*` (default), tags separated by `||`, or
+   * Subscribes to a topic. After `start`, a further call changes the selector.
+   * The selector is `*` (default), tags separated by `||`, or
    * `MessageSelector.bySql`.
    *
    * @throws MQClientException after `assign`.

@@ -142,8 +142,8 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
   }
 
   /**
-   * Subscribes to a topic, or replaces its subscription. The messages go to the listener of
-   * `registerMessageListener`. All members of a group must have the same subscriptions.
+   * Subscribes to a topic. After `start`, a further call changes the selector.
+   * The messages go to the listener of `registerMessageListener`. All members of a group must have the same subscriptions.
    *
    * @param selector `*` (default), tags separated by `||`, `MessageSelector.bySql`, or options such as
    *   `{ order: 'key' }`.
@@ -151,14 +151,15 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
    */
   subscribe(topic: string, selector?: string | MessageSelector | SubscribeOptions): this;
   /**
-   * Subscribes to all messages of a topic, or replaces its subscription. The handler gets one message per call; up to `concurrency`
+   * Subscribes to all messages of a topic. A topic has one handler. The handler gets one message per call; up to `concurrency`
    * calls run at the same time. All members of a group must have the same subscriptions.
    *
    * @throws MQClientException for an invalid topic.
    */
   subscribe<T = Buffer>(topic: string | Topic<T>, handler: MessageHandler<T>): this;
   /**
-   * Subscribes to a topic with a filter or an order, or replaces its subscription. The handler gets one
+   * Subscribes to a topic with a filter or an order. After `start`, a call with the same
+   * handler changes the filter. The handler gets one
    * message per call; up to `concurrency` calls run at the same time. All members of a group must have the
    * same subscriptions.
    *

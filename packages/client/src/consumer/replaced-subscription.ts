@@ -1,8 +1,8 @@
 import { ExpressionType, type SubscriptionData } from '@ledgermq/protocol';
-import type { Logger } from '../options/config.ts';
+import { badOptions } from '../errors.ts';
 import type { MessageListener } from './message-listener.ts';
 
-/** The parts of a subscription that the warning names. */
+/** The parts of a subscription that the error names. */
 interface Subscription {
   readonly topic: string;
   readonly data: SubscriptionData;
@@ -10,20 +10,25 @@ interface Subscription {
   readonly listener: MessageListener | null;
 }
 
-/** A longer expression is cut in the warning. */
+/** A longer expression is cut in the error. */
 const EXPRESSION_CHARS_MAX = 200;
 
-/** Warns that `second` has replaced `first` before the start. An application that calls `subscribe` twice usually means both. */
-export function warnOfReplacement(logger: Logger, first: Subscription, second: Subscription): void {
+/**
+ * Refuses a second `subscribe` of a topic, by which an application usually means both subscriptions. Only a consumer that was started
+ * may change its selector, and it keeps its handler.
+ *
+ * @throws MQClientException ERR_MQ_BAD_OPTIONS with the code for both.
+ */
+export function checkReplacement(first: Subscription, second: Subscription, wasStarted: boolean): void {
   const isSameSelector =
     first.data.expressionType === second.data.expressionType &&
     first.data.subString === second.data.subString;
-  if (isSameSelector && first.listener?.handle === second.listener?.handle) return;
+  if ((isSameSelector || wasStarted) && first.listener?.handle === second.listener?.handle) return;
   const loss = isSameSelector
-    ? 'the first handler is never called'
-    : `messages that only ${quoted(first.data.subString)} selects are skipped`;
+    ? 'the first handler would never be called'
+    : `messages that only ${quoted(first.data.subString)} selects would be skipped`;
   const reason = `a consumer has one subscription per topic, so ${loss}; for both, write ${codeFor(first, second, isSameSelector)}, or use two consumer groups`;
-  logger.warn({ topic: second.topic, reason }, 'a second subscribe replaces the first');
+  throw badOptions(`${reason}. To change the selector, call subscribe after start, with the same handler`);
 }
 
 function codeFor(first: Subscription, second: Subscription, isSameSelector: boolean): string {

@@ -11,7 +11,7 @@ import {
 import type { ConsumeOrder } from './consume-work.ts';
 import type { MessageListener } from './message-listener.ts';
 import { MessageSelector } from './message-selector.ts';
-import { warnOfReplacement } from './replaced-subscription.ts';
+import { checkReplacement } from './replaced-subscription.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { nameOf, type Codec, type Topic } from '../message/topic.ts';
 import { tagFault } from '../message/tag.ts';
@@ -55,7 +55,15 @@ export class Subscriptions {
    *
    * @throws MQClientException ERR_MQ_BAD_OPTIONS for an invalid topic name or tag expression.
    */
-  set({ selector, listener = null, order = 'none', ...init }: SubscriptionInit, now: number): void {
+  set(init: SubscriptionInit, now: number): void {
+    const subscription = this.#create(init, now);
+    this.#byTopic.set(subscription.topic, subscription);
+  }
+
+  #create(
+    { selector, listener = null, order = 'none', ...init }: SubscriptionInit,
+    now: number,
+  ): Subscription {
     // Brokers keep the highest version, so two subscriptions within one millisecond need different ones.
     this.#version = Math.max(this.#version + 1, now);
     const topic = nameOf(init.topic);
@@ -75,15 +83,19 @@ export class Subscriptions {
       if (reason !== null) this.#logger.warn({ topic, reason }, 'a tag is compared letter by letter');
     }
     const tags = data.tagsSet.length === 0 ? null : new Set(data.tagsSet);
-    this.#byTopic.set(topic, { topic, data, tags, listener, codec, order });
+    return { topic, data, tags, listener, codec, order };
   }
 
-  /** Like `set`, for a call of `subscribe`. Before the start, replacing a subscription is probably a mistake, and gets a warning. */
+  /**
+   * Sets a subscription for a call of `subscribe`.
+   *
+   * @throws MQClientException ERR_MQ_BAD_OPTIONS if it is invalid, or would silently replace an earlier one, which then stays.
+   */
   subscribe(init: SubscriptionInit, now: number, wasStarted: boolean): void {
-    const before = this.get(nameOf(init.topic));
-    this.set(init, now);
-    if (before !== undefined && !wasStarted)
-      warnOfReplacement(this.#logger, before, this.get(before.topic) ?? before);
+    const subscription = this.#create(init, now);
+    const before = this.get(subscription.topic);
+    if (before !== undefined) checkReplacement(before, subscription, wasStarted);
+    this.#byTopic.set(subscription.topic, subscription);
   }
 
   topics(): string[] {

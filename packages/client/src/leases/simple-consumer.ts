@@ -150,7 +150,8 @@ export class SimpleConsumer<T = unknown>
   }
 
   /**
-   * Subscribes to a topic, or replaces its subscription. If the members of a group have different selectors,
+   * Subscribes to a topic. After `start`, a further call changes the selector.
+   * If the members of a group have different selectors,
    * each gets only what its own accepts.
    *
    * @param selector `*` (default), tags separated by `||`, `MessageSelector.bySql`, or options such as

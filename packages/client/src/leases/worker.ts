@@ -154,14 +154,15 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   }
 
   /**
-   * Subscribes to all messages of a topic, or replaces its subscription. The handler gets one message per
+   * Subscribes to all messages of a topic. A topic has one handler. The handler gets one message per
    * call; up to `concurrency` calls run at the same time.
    *
    * @throws MQClientException for an invalid topic.
    */
   subscribe<T = Buffer>(topic: string | Topic<T>, handler: WorkerHandler<T>): this;
   /**
-   * Subscribes to a topic with a filter or an order, or replaces its subscription. The handler gets one
+   * Subscribes to a topic with a filter or an order. After `start`, a call with the same
+   * handler changes the filter. The handler gets one
    * message per call; up to `concurrency` calls run at the same time. If the members of a group have
    * different selectors, each gets only what its own accepts.
    *

@@ -112,7 +112,7 @@ export class Team {
 /** Runs a program with a `SimpleConsumer` to its end, and shuts the consumer down. */
 export async function withSimpleConsumer(
   apps: Applications,
-  options: LeaseOptions,
+  { selector, ...options }: LeaseOptions & Pick<SubscribeOptions, 'selector'>,
   program: (consumer: SimpleConsumer<Buffer>, environment: Environment) => Promise<void>,
 ): Promise<void> {
   const host = await apps.start((environment) => {
@@ -120,7 +120,7 @@ export async function withSimpleConsumer(
       GROUP,
       { ...environment.options, ...options },
       environment.ports,
-    ).subscribe(TOPIC);
+    ).subscribe(TOPIC, { selector });
     return { start: () => program(consumer, environment), stop: () => consumer.shutdown() };
   });
   if (host.failure !== null) throw host.failure;

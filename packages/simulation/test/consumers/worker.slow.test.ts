@@ -337,8 +337,8 @@ test.serial('what a filter rejects is skipped, and an invalid one fails the star
     apps.produce(9, 3);
     await apps.pass(1_000);
     t.deepEqual([team.calls.length, await lagOf(apps)], [3, 0]);
-    await withSimpleConsumer(apps, {}, async (consumer) => {
-      await t.throwsAsync(consumer.subscribe(TOPIC, MessageSelector.bySql('a >')).start(), {
+    await withSimpleConsumer(apps, { selector: MessageSelector.bySql('a >') }, async (consumer) => {
+      await t.throwsAsync(consumer.start(), {
         code: 'ERR_MQ_BROKER',
       });
     });
