@@ -1,4 +1,4 @@
-import { format, inspect } from 'node:util';
+import { format, inspect, types } from 'node:util';
 import { failureText } from '@ledgermq/protocol/internal';
 import { identify, isError, MQError } from '../errors.ts';
 
@@ -26,19 +26,50 @@ export interface Failure {
 }
 
 const RETRIES: readonly unknown[] = ['RECONSUME_LATER', 'SUSPEND_CURRENT_QUEUE_A_MOMENT'];
+const LIKE_RETRY_AFTER = /^retry[_-]?(after|in|delay|at)[_-]?(ms|millis|milliseconds|s|secs?|seconds)?$/i;
 /** Ten years, the highest `timerMaxDelaySec` of a broker. */
 const RETRY_AFTER_MS_MAX = 315_360_000_000;
 
-/** Null if the messages were processed. Any result that does not request a redelivery means success. */
+/** Null if the messages were processed. A result means success unless it requests a redelivery or shows that the work is not done. */
 export function failureOfResult(result: unknown): Failure | null {
   if (RETRIES.includes(result)) return { error: null, retryAfterMs: null, final: false };
-  if (typeof result !== 'object' || result === null || !('retryAfter' in result)) return null;
+  if (typeof result !== 'object' || result === null) return null;
+  if (!('retryAfter' in result)) {
+    const mistake = mistakeIn(result);
+    return mistake === null ? null : { error: mistake, retryAfterMs: null, final: false };
+  }
   const { retryAfter } = result;
   // A database row may have such a column. In other ambiguous cases, redelivering is safer than dropping the message.
   if (typeof retryAfter !== 'number' && Object.keys(result).length > 1) return null;
   const isTime = typeof retryAfter === 'number' && !Number.isNaN(retryAfter);
   const retryAfterMs = isTime ? Math.min(Math.max(0, Math.round(retryAfter)), RETRY_AFTER_MS_MAX) : null;
   return { error: null, retryAfterMs, final: false };
+}
+
+/** Why this result of a handler cannot mean success; null if it can. */
+function mistakeIn(result: object): Error | null {
+  if (isError(result))
+    return new TypeError('the handler returned an error; throw it instead', { cause: result });
+  if (types.isGeneratorObject(result) || Reflect.get(result, Symbol.toStringTag) === 'Iterator Helper')
+    return new TypeError(
+      'the handler returned a generator or a lazy iterator, whose code has not run; use an async function',
+    );
+  if (Array.isArray(result)) {
+    return result.some(isPromise)
+      ? new TypeError(
+          'the handler returned a list of promises, which nothing awaits; return Promise.all(list)',
+        )
+      : null;
+  }
+  // A row or a report may have such a field among others. Bytes would have a key for each of them.
+  const [name = '', other] = ArrayBuffer.isView(result) ? [] : Object.keys(result);
+  return other === undefined && LIKE_RETRY_AFTER.test(name) && (Reflect.get(result, name) ?? null) !== null
+    ? new TypeError(`the handler returned { ${name} }; return { retryAfter } with a time in ms`)
+    : null;
+}
+
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return typeof value === 'object' && value !== null && 'then' in value && typeof value.then === 'function';
 }
 
 export function failureOfError(error: unknown): Failure {

@@ -8,7 +8,7 @@ import type { ConsumeCode, MessageTrace } from '../trace/message-trace.ts';
 import { reasonOf } from '../network/failure-reason.ts';
 import { CallContext } from './call-context.ts';
 import type { CallSource } from './delivery.ts';
-import { failureOfError, failureOfResult, textOfFailure, type Failure } from './failure.ts';
+import { failureOfError, failureOfResult, isPromise, textOfFailure, type Failure } from './failure.ts';
 import type { MessageListener } from './message-listener.ts';
 import { MissingRequesters, type WaitingRequest } from './missing-requesters.ts';
 
@@ -301,10 +301,4 @@ function detailsOf({ source, messages }: Call): object {
   const { brokerName, queueId } = source.queue;
   const count = messages.length === 1 ? {} : { messages: messages.length };
   return { ...(first && messageDetails(first)), ...count, queue: `${brokerName} ${queueId}` };
-}
-
-function isPromise(result: unknown): result is PromiseLike<unknown> {
-  return (
-    typeof result === 'object' && result !== null && 'then' in result && typeof result.then === 'function'
-  );
 }

@@ -38,9 +38,10 @@ export interface ConsumeContext {
 }
 
 /**
- * Receives one message at a time. The message is processed when the handler returns or its promise resolves, whatever the
- * value. It is delivered again if the handler throws or returns `{ retryAfter }`, `'RECONSUME_LATER'` or
+ * Receives one message at a time. The message is processed when the handler returns or its promise resolves.
+ * It is delivered again if the handler throws or returns `{ retryAfter }`, `'RECONSUME_LATER'` or
  * `'SUSPEND_CURRENT_QUEUE_A_MOMENT'`, and becomes a dead letter if the handler throws an `UnrecoverableError`.
+ * Returning an `Error`, a generator or a list of promises is a failed attempt too.
  */
 export type MessageHandler<T = Buffer> = (message: MessageExt<T>, context: ConsumeContext) => unknown;
 

@@ -40,7 +40,8 @@ export interface WorkerContext extends ConsumeContext {
  *
  * The message is acknowledged when the handler returns or its promise resolves. It is retried if the handler
  * throws or returns `{ retryAfter }`, `'RECONSUME_LATER'` or `'SUSPEND_CURRENT_QUEUE_A_MOMENT'`. It becomes a
- * dead letter at once if the handler throws an `UnrecoverableError`.
+ * dead letter at once if the handler throws an `UnrecoverableError`. Returning an `Error`, a generator or a list
+ * of promises is a failed attempt too.
  */
 export type WorkerHandler<T = Buffer> = (message: MessageExt<T>, context: WorkerContext) => unknown;
 

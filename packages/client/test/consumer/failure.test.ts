@@ -1,5 +1,10 @@
 import test from 'ava';
-import { failureOfError, textOfFailure } from '../../src/consumer/failure.ts';
+import {
+  failureOfError,
+  failureOfResult,
+  summaryOfFailure,
+  textOfFailure,
+} from '../../src/consumer/failure.ts';
 
 test('the log names the causes of a failure, but not without end', (t) => {
   const refused = new Error('connect ECONNREFUSED 127.0.0.1:5432');
@@ -9,4 +14,47 @@ test('the log names the causes of a failure, but not without end', (t) => {
   const circular = new Error('first');
   circular.cause = new Error('second', { cause: circular });
   t.is(textOfFailure(failureOfError(circular)).split('caused by').length, 4);
+});
+
+test('a result that shows unfinished work is a failed attempt that says why', (t) => {
+  const cases: [result: unknown, why: RegExp][] = [
+    [new RangeError('no stock'), /throw it instead; caused by RangeError: no stock/],
+    [
+      (function* () {
+        yield 1;
+      })(),
+      /generator/,
+    ],
+    [
+      (async function* () {
+        yield 1;
+      })(),
+      /generator/,
+    ],
+    [[1].values().map(String), /lazy iterator/],
+    [[undefined, Promise.resolve()], /Promise\.all/],
+    [{ retryAfterMs: 5 }, /\{ retryAfterMs \}; return \{ retryAfter \}/],
+    [{ retry_after: 5 }, /return \{ retryAfter \}/],
+  ];
+  for (const [result, why] of cases) {
+    const failure = failureOfResult(result);
+    t.like(failure, { final: false, retryAfterMs: null });
+    t.regex((failure && summaryOfFailure(failure)) ?? '', why);
+  }
+});
+
+test('rows, lists of results and other objects mean success', (t) => {
+  const results: unknown[] = [
+    { id: 7, retryAfterMs: 5 },
+    { retryAfterMs: null },
+    { name: 'Error', message: 'a row of a log', stack: '' },
+    { retries: 2 },
+    [{ id: 7 }, null],
+    [{ status: 'rejected', reason: new Error('handled') }],
+    [],
+    {},
+    new Map([[1, Promise.resolve()]]),
+    Buffer.alloc(8),
+  ];
+  for (const result of results) t.is(failureOfResult(result), null);
 });
