@@ -70,6 +70,7 @@ export {
 } from './consumer/allocate-queues.ts';
 
 export type { MessageExt } from './message/message-ext.ts';
+export type { FromJson } from './message/exact-json.ts';
 export { json, text, topic, type Codec, type Topic } from './message/topic.ts';
 
 export type { ClientOptions, Logger, ShutdownOptions, StartOptions } from './options/config.ts';

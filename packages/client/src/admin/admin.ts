@@ -303,7 +303,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
    * @throws MQClientException if the topic does not exist; MQBrokerException for an invalid pattern or zone.
    */
   ensureSchedule<T>(
-    topic: Topic<T>,
+    topic: Topic<unknown, T>,
     name: string,
     options: ScheduleOptions<{ readonly value: T }>,
   ): Promise<ScheduleDescription>;

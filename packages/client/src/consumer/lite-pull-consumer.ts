@@ -130,7 +130,7 @@ export class DefaultLitePullConsumer<T = unknown>
    * @throws MQClientException after `assign`.
    */
   subscribe<U = Buffer>(
-    topic: string | Topic<U>,
+    topic: string | Topic<U, unknown>,
     selector: string | MessageSelector = SUBSCRIBE_ALL,
   ): DefaultLitePullConsumer<unknown extends T ? U : T | U> {
     const { subscriptions, clock } = this.#member;

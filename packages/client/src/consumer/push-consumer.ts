@@ -156,7 +156,7 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
    *
    * @throws MQClientException for an invalid topic.
    */
-  subscribe<T = Buffer>(topic: string | Topic<T>, handler: MessageHandler<T>): this;
+  subscribe<T = Buffer>(topic: string | Topic<T, unknown>, handler: MessageHandler<T>): this;
   /**
    * Subscribes to a topic with a filter or an order. After `start`, a call with the same
    * handler changes the filter. The handler gets one
@@ -167,12 +167,12 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
    * @throws MQClientException for an invalid topic or selector.
    */
   subscribe<T = Buffer>(
-    topic: string | Topic<T>,
+    topic: string | Topic<T, unknown>,
     selector: string | MessageSelector | SubscribeOptions,
     handler: MessageHandler<T>,
   ): this;
   subscribe<T>(
-    topic: string | Topic<T>,
+    topic: string | Topic<T, unknown>,
     second?: string | MessageSelector | SubscribeOptions | MessageHandler<T>,
     third?: MessageHandler<T>,
   ): this {

@@ -35,7 +35,7 @@ const ORDERS: readonly ConsumeOrder[] = ['none', 'key', 'queue'];
  * @throws MQClientException ERR_MQ_BAD_OPTIONS
  */
 export function subscriptionOf<T>(
-  topic: string | Topic<T>,
+  topic: string | Topic<T, unknown>,
   second: string | MessageSelector | SubscribeOptions | MessageHandler<T> | undefined,
   third: MessageHandler<T> | undefined,
   defaultOrder: ConsumeOrder,

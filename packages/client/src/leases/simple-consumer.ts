@@ -159,7 +159,7 @@ export class SimpleConsumer<T = unknown>
    * @throws MQClientException for an invalid topic or selector.
    */
   subscribe<U = Buffer>(
-    topic: string | Topic<U>,
+    topic: string | Topic<U, unknown>,
     selector?: string | MessageSelector | SubscribeOptions,
   ): SimpleConsumer<unknown extends T ? U : T | U> {
     const { subscriptions, clock } = this.#member;

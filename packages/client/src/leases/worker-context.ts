@@ -31,7 +31,7 @@ export interface WorkerContext extends ConsumeContext {
    */
   readonly emit: {
     (message: Omit<MessageInit, 'messageQueue'>): void;
-    <T>(topic: Topic<T>, message: Omit<ValueInit<T>, 'messageQueue'>): void;
+    <T>(topic: Topic<unknown, T>, message: Omit<ValueInit<T>, 'messageQueue'>): void;
   };
 }
 
@@ -68,7 +68,7 @@ export class StepContext extends CallContext implements WorkerContext {
 
   /** The `emit` of this call, as a function that also works when it is taken out of the context. */
   get emit(): WorkerContext['emit'] {
-    return <T>(first: MessageInit | Topic<T>, second?: ValueInit<T>, third?: object) => {
+    return <T>(first: MessageInit | Topic<unknown, T>, second?: ValueInit<T>, third?: object) => {
       const { message, options } = messageOf(first, second, third);
       this.#add(message, options);
     };

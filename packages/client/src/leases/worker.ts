@@ -159,7 +159,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
    *
    * @throws MQClientException for an invalid topic.
    */
-  subscribe<T = Buffer>(topic: string | Topic<T>, handler: WorkerHandler<T>): this;
+  subscribe<T = Buffer>(topic: string | Topic<T, unknown>, handler: WorkerHandler<T>): this;
   /**
    * Subscribes to a topic with a filter or an order. After `start`, a call with the same
    * handler changes the filter. The handler gets one
@@ -170,12 +170,12 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
    * @throws MQClientException for an invalid topic or selector.
    */
   subscribe<T = Buffer>(
-    topic: string | Topic<T>,
+    topic: string | Topic<T, unknown>,
     selector: string | MessageSelector | SubscribeOptions,
     handler: WorkerHandler<T>,
   ): this;
   subscribe<T>(
-    topic: string | Topic<T>,
+    topic: string | Topic<T, unknown>,
     second: string | MessageSelector | SubscribeOptions | WorkerHandler<T>,
     third?: WorkerHandler<T>,
   ): this {

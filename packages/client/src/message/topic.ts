@@ -1,10 +1,11 @@
 import { validateTopic } from '@ledgermq/protocol';
 import { asError, badOptions } from '../errors.ts';
+import { readJson, writeJson, type FromJson } from './exact-json.ts';
 
-/** Converts values to message bodies and back. */
-export interface Codec<T> {
+/** Converts values to message bodies and back. `T` is the type of a received value, and `Sent` that of a sent one. */
+export interface Codec<T, Sent = T> {
   /** Converts a value to a body. An exception rejects the send. */
-  encode(value: T): Uint8Array | string;
+  encode(value: Sent): Uint8Array | string;
   /**
    * Converts a body to a value, when the application reads `message.value`. If it throws and the handler does
    * not catch the error, the message becomes a dead letter without retries.
@@ -12,12 +13,12 @@ export interface Codec<T> {
   decode(body: Buffer): T;
 }
 
-/** A topic whose messages have values of one type. Created with `topic`. */
-export interface Topic<T> {
+/** A topic whose messages have values of one type. Created with `topic`. `T` is the type of a received value, and `Sent` that of a sent one. */
+export interface Topic<T, Sent = T> {
   /** The name of the topic on the brokers. */
   readonly name: string;
   /** The codec that converts the values of the topic to bodies and back. */
-  readonly codec: Codec<T>;
+  readonly codec: Codec<T, Sent>;
 }
 
 /**
@@ -26,7 +27,7 @@ export interface Topic<T> {
  *
  * @throws MQClientException for an invalid name.
  */
-export function topic<T>(name: string, codec: Codec<T>): Topic<T> {
+export function topic<T, Sent = T>(name: string, codec: Codec<T, Sent>): Topic<T, Sent> {
   try {
     validateTopic(name);
   } catch (cause) {
@@ -36,20 +37,21 @@ export function topic<T>(name: string, codec: Codec<T>): Topic<T> {
 }
 
 /**
- * Creates a codec that stores values as JSON. Without `parse`, the type is not checked at run time. `parse`
- * gets the parsed JSON, and returns the value or throws. Validation libraries have such a function, for
- * example `json(Order.parse)`.
+ * Creates a codec that stores values as JSON. The type is not checked at run time. A `Date` arrives as text, and an integer beyond 2^53
+ * as a `bigint`. A value that JSON would lose, such as a `Map`, a `Set`, `NaN` or bytes, rejects the send.
  */
-export function json<T>(parse?: (value: unknown) => T): Codec<T> {
+export function json<T>(): Codec<FromJson<T>, T>;
+/**
+ * Creates a codec that stores values as JSON, and checks them when they are read. `parse` gets the parsed JSON, and returns the value or
+ * throws. Validation libraries have such a function, for example `json(Order.parse)`.
+ */
+export function json<T>(parse: (value: unknown) => T): Codec<T>;
+export function json(parse?: (value: unknown) => unknown): Codec<unknown> {
   return {
-    encode: (value) => {
-      const text = JSON.stringify(value) as string | undefined;
-      if (text === undefined) throw new TypeError('the value cannot be represented as JSON');
-      return text;
-    },
+    encode: writeJson,
     decode: (body) => {
-      const value: unknown = JSON.parse(body.toString());
-      return parse === undefined ? (value as T) : parse(value);
+      const value = readJson(body.toString());
+      return parse === undefined ? value : parse(value);
     },
   };
 }

@@ -4,6 +4,7 @@ import { types } from 'node:util';
 import { MessageProperty } from '@ledgermq/protocol';
 import { DeadLetterFailure, JobProperty } from '@ledgermq/protocol/internal';
 import { asError, type MQError } from '../errors.ts';
+import { writeJson } from '../message/exact-json.ts';
 import { withTraceContext, type OpenTelemetry } from '../options/telemetry.ts';
 import { refuseForeignFields } from './foreign-fields.ts';
 import { badMessage, copyBody, MESSAGE_NAMES, type MessageInit } from './outgoing-message.ts';
@@ -18,8 +19,8 @@ const NOT_FORWARDED: ReadonlySet<unknown> = new Set([
   ...Object.values(JobProperty),
   ...Object.values(DeadLetterFailure),
 ]);
-/** What `String` makes of an object that has no text, also within an array. */
-const NO_TEXT = /(^|,)\[object \w+](,|$)/;
+/** What `String` makes of an object that has no text. */
+const NO_TEXT = /^\[object \w+]$/;
 
 /**
  * The message with fields of the declared types, and with the trace context of the running code. A message that needs no change is not
@@ -131,7 +132,8 @@ function fieldOf(name: string, value: unknown): unknown {
   return value;
 }
 
-function keysOf(given: unknown): string[] {
+function keysOf(given: unknown): string | string[] {
+  if (typeof given === 'string') return given;
   if (given === false) return [];
   const keys: unknown[] = Array.isArray(given) || types.isSet(given) ? [...given] : [given];
   return keys.filter((key) => key !== null && key !== undefined).map((key) => textOf('a key', key));
@@ -148,15 +150,18 @@ function entriesOf(properties: unknown): (readonly [unknown, unknown])[] {
   throw wrongType('properties', 'an object or a Map', properties);
 }
 
-/** The text of a number, a date, an id of a database and the like. */
+/** The text of a number, an id of a database and the like. */
 function textOf(what: string, value: unknown, { orJson = false } = {}): string {
   if (typeof value === 'function' || typeof value === 'symbol' || value === null || value === undefined)
     throw wrongType(what, 'a string', value);
+  if (types.isDate(value)) throw badMessage(`${what} must be a string, not a Date; write date.toISOString()`);
+  if (Array.isArray(value))
+    throw badMessage(`${what} must be a string, not a list; join it, or write JSON.stringify(list)`);
   try {
     // oxlint-disable-next-line typescript/no-base-to-string -- The next line looks for that result.
     const text = Object.getPrototypeOf(value) === null ? null : String(value);
     if (text !== null && (typeof value !== 'object' || !NO_TEXT.test(text))) return text;
-    if (orJson && ['Object', 'Array'].includes(kindOf(value))) return JSON.stringify(value);
+    if (orJson && kindOf(value) === 'Object') return writeJson(value);
   } catch (cause) {
     throw badMessage(`${what} has no text: ${asError(cause).message}`, cause);
   }

@@ -18,7 +18,7 @@ export interface MessageDetails {
    * none.
    */
   readonly tags?: string | undefined;
-  /** Keys by which the message can be looked up. A space separates two keys. Default: none. */
+  /** Keys by which the message can be looked up. A space separates two keys, so a key in a list must have none. Default: none. */
   readonly keys?: string | readonly string[] | undefined;
   /**
    * Application-defined strings. Empty values, the characters U+0001 and U+0002, and names that the protocol uses, such as
@@ -239,6 +239,12 @@ function encodeMessageProperties(message: MessageInit, uniqKey: string): string 
   let encoded = encodeIdProperties(uniqKey);
   if (message.tags !== undefined && message.tags !== '') encoded += property('TAGS', message.tags);
   if (message.keys !== undefined && message.keys.length > 0) {
+    const spaced =
+      typeof message.keys === 'string' ? undefined : message.keys.find((key) => key.includes(' '));
+    if (spaced !== undefined)
+      throw badMessage(
+        `the key "${spaced}" contains a space, which separates keys; write encodeURIComponent(key)`,
+      );
     encoded += property('KEYS', typeof message.keys === 'string' ? message.keys : message.keys.join(' '));
   }
   if (message.shardingKey !== undefined) encoded += property('__SHARDINGKEY', message.shardingKey);

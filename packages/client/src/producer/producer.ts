@@ -71,13 +71,17 @@ export class DefaultMQProducer implements AsyncDisposable {
    * Sends several values to a typed topic, and resolves with one result for each. The list is not atomic: if
    * a value fails, the call rejects with a `SendListError` when all have ended.
    */
-  send<T>(topic: Topic<T>, messages: readonly ValueInit<T>[], options?: SendOptions): Promise<SendResult[]>;
+  send<T>(
+    topic: Topic<unknown, T>,
+    messages: readonly ValueInit<T>[],
+    options?: SendOptions,
+  ): Promise<SendResult[]>;
   /** Sends a message. Resolves when a majority of the broker group has it on disk. */
   send(message: MessageInit, options?: SendOptions): Promise<SendResult>;
   /** Sends a value to a typed topic: `producer.send(orders, { value })`. */
-  send<T>(topic: Topic<T>, message: ValueInit<T>, options?: SendOptions): Promise<SendResult>;
+  send<T>(topic: Topic<unknown, T>, message: ValueInit<T>, options?: SendOptions): Promise<SendResult>;
   send<T>(
-    first: MessageInit | readonly MessageInit[] | Topic<T>,
+    first: MessageInit | readonly MessageInit[] | Topic<unknown, T>,
     second?: SendOptions | ValueInit<T> | readonly ValueInit<T>[],
     third?: SendOptions,
   ): Promise<SendResult | SendResult[]> {
@@ -102,8 +106,12 @@ export class DefaultMQProducer implements AsyncDisposable {
    * Sends a value to a typed topic without waiting for a response, so the caller does not learn whether it
    * was stored.
    */
-  sendOneway<T>(topic: Topic<T>, message: ValueInit<T>): Promise<void>;
-  async sendOneway<T>(first: MessageInit | Topic<T>, second?: ValueInit<T>, third?: object): Promise<void> {
+  sendOneway<T>(topic: Topic<unknown, T>, message: ValueInit<T>): Promise<void>;
+  async sendOneway<T>(
+    first: MessageInit | Topic<unknown, T>,
+    second?: ValueInit<T>,
+    third?: object,
+  ): Promise<void> {
     const { message, options } = messageOf(first, second, third);
     await this.#sender.sendOneway(message, options);
   }
@@ -120,9 +128,9 @@ export class DefaultMQProducer implements AsyncDisposable {
    *
    * @throws RemotingTimeoutException if no reply arrives in time.
    */
-  request<T>(topic: Topic<T>, message: ValueInit<T>, options?: SendOptions): Promise<MessageExt>;
+  request<T>(topic: Topic<unknown, T>, message: ValueInit<T>, options?: SendOptions): Promise<MessageExt>;
   async request<T>(
-    first: MessageInit | Topic<T>,
+    first: MessageInit | Topic<unknown, T>,
     second?: SendOptions | ValueInit<T>,
     third?: SendOptions,
   ): Promise<MessageExt> {
@@ -176,7 +184,7 @@ export class DefaultMQProducer implements AsyncDisposable {
   }
 
   async #sendValue<T>(
-    topic: Topic<T>,
+    topic: Topic<unknown, T>,
     message: ValueInit<T>,
     options: SendOptions = {},
   ): Promise<SendResult> {

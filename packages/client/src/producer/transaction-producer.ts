@@ -162,12 +162,12 @@ export class TransactionMQProducer extends DefaultMQProducer {
    * executed then.
    */
   sendMessageInTransaction<T>(
-    topic: Topic<T>,
+    topic: Topic<unknown, T>,
     message: ValueInit<T>,
     options?: SendOptions,
   ): Promise<TransactionSendResult>;
   async sendMessageInTransaction<T>(
-    first: MessageInit | Topic<T>,
+    first: MessageInit | Topic<unknown, T>,
     second?: SendOptions | ValueInit<T>,
     third?: SendOptions,
   ): Promise<TransactionSendResult> {

@@ -5,7 +5,7 @@ import { badMessage, type MessageInit, type ValueInit } from './outgoing-message
 import type { SendOptions } from './producer-options.ts';
 
 /** @throws MQClientException ERR_MQ_BAD_MESSAGE if the codec of the topic rejects the value. */
-export function encodeValue<T>({ name, codec }: Topic<T>, init: ValueInit<T>): MessageInit {
+export function encodeValue<T>({ name, codec }: Topic<unknown, T>, init: ValueInit<T>): MessageInit {
   try {
     const { value = init.value, ...message } = copyOf(init);
     // The priority and the key of a received message belong to its own topic, and another may refuse them.
@@ -24,7 +24,7 @@ export function argumentFault(first: unknown): Error | null {
 
 /** The arguments of a method that accepts a message, or a typed topic and a value. */
 export function messageOf<T>(
-  first: MessageInit | Topic<T>,
+  first: MessageInit | Topic<unknown, T>,
   second?: SendOptions | ValueInit<T>,
   third?: SendOptions,
 ): { readonly message: MessageInit; readonly options: SendOptions } {

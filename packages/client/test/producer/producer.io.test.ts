@@ -463,8 +463,8 @@ test('values of a typed topic are encoded', async (t) => {
   await producer.send(orders, { value: { id: 1 }, keys: '1' });
   await producer.send(orders, [{ value: { id: 2 } }, { value: { id: 3 } }]);
   t.deepEqual(onlyGroup(cluster).storage.bodies('Orders', 0), ['{"id":1}', '{"id":2}', '{"id":3}']);
-  const broken = topic('Orders', json<bigint>());
-  t.is((await errorOf(producer.send(broken, { value: 1n }))).code, 'ERR_MQ_BAD_MESSAGE');
+  const broken = topic('Orders', json<number>());
+  t.is((await errorOf(producer.send(broken, { value: NaN }))).code, 'ERR_MQ_BAD_MESSAGE');
 });
 
 test('the error of a list gives the result of each message, and does not deny those that are stored', async (t) => {
