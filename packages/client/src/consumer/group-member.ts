@@ -91,7 +91,7 @@ export class GroupMember {
   readonly #groupStarts: Map<string, Promise<number>> = new Map();
 
   constructor(config: ConsumerConfig, role: MemberRole, ports: ClientPorts) {
-    this.subscriptions = new Subscriptions(config.logger);
+    this.subscriptions = new Subscriptions();
     const { clock, random } = ports;
     this.#config = config;
     this.#role = role;

@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { nameOf, type Topic } from '../message/topic.ts';
 import { badOptions } from '../errors.ts';
 import { requireNames, type Names } from '../options/option-names.ts';
@@ -43,6 +44,8 @@ export function subscriptionOf<T>(
   if (typeof second === 'function' && third !== undefined)
     throw badOptions('the handler is the last argument: subscribe(topic, selector, handler)');
   const handler = typeof second === 'function' ? second : third;
+  if (types.isRegExp(second) || types.isSet(second) || Array.isArray(second) || typeof second === 'number')
+    throw badOptions("a selector is a string such as 'a || b', or a MessageSelector");
   const isSelector = typeof second === 'string' || second instanceof MessageSelector;
   const asked: SubscribeOptions = isSelector
     ? { selector: second }

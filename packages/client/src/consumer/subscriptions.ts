@@ -14,8 +14,7 @@ import { MessageSelector } from './message-selector.ts';
 import { checkReplacement } from './replaced-subscription.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { nameOf, type Codec, type Topic } from '../message/topic.ts';
-import { tagFault } from '../message/tag.ts';
-import type { Logger } from '../options/config.ts';
+import { selectedTagFault } from '../message/tag.ts';
 import { asError, badOptions } from '../errors.ts';
 
 /** The subscription to one topic, and its listener. */
@@ -43,12 +42,7 @@ export interface SubscriptionInit {
 /** The subscriptions of one consumer, by topic. */
 export class Subscriptions {
   readonly #byTopic: Map<string, Subscription> = new Map();
-  readonly #logger: Logger;
   #version = 0;
-
-  constructor(logger: Logger) {
-    this.#logger = logger;
-  }
 
   /**
    * Sets or replaces the subscription to a topic.
@@ -68,7 +62,7 @@ export class Subscriptions {
     this.#version = Math.max(this.#version + 1, now);
     const topic = nameOf(init.topic);
     const codec = typeof init.topic === 'string' ? null : init.topic.codec;
-    const { type, expression } =
+    const { type, expression, isExact } =
       selector instanceof MessageSelector ? selector : MessageSelector.byTag(selector ?? SUBSCRIBE_ALL);
     let data: SubscriptionData;
     try {
@@ -78,9 +72,9 @@ export class Subscriptions {
     } catch (cause) {
       throw badOptions(asError(cause).message, cause);
     }
-    for (const tag of data.tagsSet) {
-      const reason = tagFault(tag);
-      if (reason !== null) this.#logger.warn({ topic, reason }, 'a tag is compared letter by letter');
+    for (const tag of isExact ? [] : data.tagsSet) {
+      const fault = selectedTagFault(tag);
+      if (fault !== null) throw badOptions(fault);
     }
     const tags = data.tagsSet.length === 0 ? null : new Set(data.tagsSet);
     return { topic, data, tags, listener, codec, order };

@@ -57,7 +57,7 @@ export class LeaseMember {
 
   constructor(config: LeaseConfig, role: LeaseRole, ports: ClientPorts) {
     const { clock, random } = ports;
-    this.subscriptions = new Subscriptions(config.logger);
+    this.subscriptions = new Subscriptions();
     this.clock = clock;
     this.#config = config;
     const membershipRole: MembershipRole = {

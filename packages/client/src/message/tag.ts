@@ -4,3 +4,21 @@ export function tagFault(tag: string): string | null {
     return `the tag "${tag}" contains || or *, but a message has one tag, and tags have no wildcards`;
   return tag === tag.trim() ? null : `the tag "${tag}" begins or ends with a space`;
 }
+
+/** What a selector looks like that its author did not mean as a tag, and what to write. */
+const MISTAKES: readonly (readonly [look: RegExp, remedy: string])[] = [
+  [
+    /=|[<>]\s*[\d'-]|\s([<>]|AND|IN|IS|BETWEEN|LIKE)[\s(]|&&|^!/,
+    'for a condition, write MessageSelector.bySql(condition)',
+  ],
+  [/[,;|]|\sOR\s/, "for several tags, write 'a || b'"],
+  [/\*|(^|\.)[#>]$/, "tags have no wildcards, so list them as 'a || b', or select all with '*' alone"],
+];
+
+/** Why this part of a selector is probably no tag; null for an ordinary one. */
+export function selectedTagFault(tag: string): string | null {
+  const remedy = MISTAKES.find(([look]) => look.test(tag))?.[1];
+  if (remedy === undefined) return null;
+  const text = JSON.stringify(tag);
+  return `the selector would accept only messages with the tag ${text}; ${remedy}. If that is the tag, write MessageSelector.byExactTags(${text})`;
+}

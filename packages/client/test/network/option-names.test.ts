@@ -1,5 +1,12 @@
 import test from 'ava';
-import { Admin, Consumer, DefaultLitePullConsumer, Producer, type Logger } from '../../src/index.ts';
+import {
+  Admin,
+  Consumer,
+  DefaultLitePullConsumer,
+  MessageSelector,
+  Producer,
+  type Logger,
+} from '../../src/index.ts';
 
 const CLIENTS = {
   Producer: (options: object) => new Producer('shop', options),
@@ -68,13 +75,28 @@ test('the unrelated columns of a row pass', async (t) => {
   });
 });
 
-test('a subscription with a wildcard in a tag gets a warning, and null selects all tags', async (t) => {
-  const { logger, reasons } = warnings();
-  await using consumer = new Consumer('billing', { logger });
-  consumer.subscribe('all', null as never, () => undefined).subscribe('orders', 'new*', () => undefined);
-  t.deepEqual(reasons, [
-    'the tag "new*" contains || or *, but a message has one tag, and tags have no wildcards',
-  ]);
+test('a selector that is a list, a pattern or a condition is an error, and null selects all tags', async (t) => {
+  await using consumer = new Consumer('billing', { logger: false });
+  consumer.subscribe('all', null as never, () => undefined);
+  const expected = {
+    'a,b': /'a \|\| b'/,
+    'a | b': /'a \|\| b'/,
+    'order.*': /no wildcards/,
+    'order.#': /no wildcards/,
+    "region = 'EU'": /bySql/,
+    'amount > 5': /bySql/,
+    "region IN ('EU', 'US')": /bySql/,
+  };
+  for (const [at, [selector, message]] of Object.entries(expected).entries()) {
+    for (const given of [selector, `new || ${selector}`, { selector }, MessageSelector.byTag(selector)])
+      t.throws(() => consumer.subscribe('orders', given), { code: 'ERR_MQ_BAD_OPTIONS', message });
+    consumer.subscribe(`exact${at}`, MessageSelector.byExactTags(selector, 'new'));
+  }
+  for (const selector of [/a/, ['a'], new Set(['a']), 7])
+    t.throws(() => consumer.subscribe('orders', selector as never), { message: /a selector is a string/ });
+  for (const tag of ['', '*', 'a||b', ' a'])
+    t.throws(() => MessageSelector.byExactTags(tag), { message: /cannot be selected/ });
+  consumer.subscribe('orders', 'order.paid||sign in failed || R&D || C# || a->b || v1:new/eu');
 });
 
 test('misspelt options of start and subscribe are errors', async (t) => {
