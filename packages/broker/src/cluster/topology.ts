@@ -28,7 +28,7 @@ export interface KnownGroup {
   readonly definition: GroupDefinition;
   /** Its entry in the file of this node. */
   readonly listed: GroupConfig | null;
-  /** Null until the group has elected a master at cluster version 3. */
+  /** Null until the group has elected a master. */
   readonly reported: MembersFact | null;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
