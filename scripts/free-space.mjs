@@ -1,7 +1,7 @@
 // Tells whoever runs the tests that the disk of their temporary directories is too full for the nodes that they start.
 import { tmpdir } from 'node:os';
-import { bytesText } from '@ledgermq/platform/internal';
-import { diskSpaceAt } from '@ledgermq/store/internal';
+import { bytesText } from '@ledgermq/platform';
+import { diskSpaceAt } from '@ledgermq/store';
 
 /** Nodes delete messages below 1 GiB, and the tests that run at a time store less than that. */
 const FREE_BYTES_MIN = 2 * 1024 ** 3;

@@ -3,7 +3,7 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline';
-import { sourceStack } from '@ledgermq/platform/internal/program';
+import { sourceStack } from '@ledgermq/platform/program';
 import { failureLine } from './failure-line.mjs';
 import { SupervisedRun } from './supervised-run.mjs';
 

@@ -3,7 +3,7 @@ import { Administration, Cluster, portsWithTls } from '@ledgermq/client/internal
 import { cpuSeconds, type LocalCluster } from '@ledgermq/cluster';
 import { retryUntil } from '@ledgermq/harness';
 import { startCluster } from '@ledgermq/harness/cluster';
-import { Signer, type Credentials } from '@ledgermq/protocol/internal';
+import { Signer, type Credentials } from '@ledgermq/protocol';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-import type { Signer } from '@ledgermq/protocol/internal';
+import type { Signer } from '@ledgermq/protocol';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 import { randomBytes } from 'node:crypto';
 import { connect, type Socket } from 'node:net';

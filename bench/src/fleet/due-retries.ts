@@ -2,13 +2,14 @@
 import { Admin, Consumer, Producer, Worker, type MessageExt } from '@ledgermq/client';
 import { holdsWithin, until } from '@ledgermq/harness';
 import { masterOf } from '@ledgermq/harness/cluster';
-import { readRecords, RequestCode } from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
   encodeSettleHeader,
   encodeSettlements,
+  readRecords,
+  RequestCode,
   type TestOrder,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Verdict } from '../report.ts';
 import {
   costPerUnit,

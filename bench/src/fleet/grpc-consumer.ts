@@ -1,4 +1,4 @@
-import { messaging } from '@ledgermq/gateway/internal/messaging';
+import { messaging } from '@ledgermq/gateway/messaging';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';

@@ -1,4 +1,5 @@
 import {
+  allocateQueuesAveragely,
   decodeTopicRoute,
   MASTER_ID,
   queuesOfRoute,
@@ -7,7 +8,6 @@ import {
   ResponseCode,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { allocateQueuesAveragely } from '@ledgermq/protocol/internal';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FleetMember, MemberSpec, Tally } from './fleet-member.ts';
 import { JavaConnections, type Fields } from './java-connections.ts';

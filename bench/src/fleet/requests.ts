@@ -1,5 +1,10 @@
-import { RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { encodeReceiveHeader, RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol/internal';
+import {
+  encodeReceiveHeader,
+  RECEIVED_AT_ONCE_MAX,
+  RequestCode,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { randomUUID } from 'node:crypto';
 import { JavaConnections, NO_EVENTS, type Fields } from './java-connections.ts';
 

@@ -1,6 +1,6 @@
 import { portsWithTls } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
-import { Signer, splitHostPort } from '@ledgermq/protocol/internal';
+import { Signer, splitHostPort } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 
 const CONNECT_MS_MAX = 30_000;

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { Credentials } from '@ledgermq/protocol/internal';
+import type { Credentials } from '@ledgermq/protocol';
 import { environmentOf, folderOf, type Sdk } from './sdks.ts';
 
 /**

@@ -1,9 +1,13 @@
 import type { Administration } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
 import { runCli } from '@ledgermq/harness';
-import { defaultSubscriptionGroup, plainTopic, TopicPerm } from '@ledgermq/protocol';
-import type { Credentials } from '@ledgermq/protocol/internal';
-import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
+import {
+  defaultSubscriptionGroup,
+  plainTopic,
+  TopicPerm,
+  type Credentials,
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { Application } from './application.ts';
 import type { Proxy } from './nginx.ts';
 import type { Sdk } from './sdks.ts';

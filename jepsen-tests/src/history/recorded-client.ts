@@ -7,12 +7,12 @@ import {
   parseFastjson,
   readRecords,
   ResponseCode,
+  splitHostPort,
   topicConfigFromJson,
   type MessageRecord,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, ConnectionError, type Connection } from '@ledgermq/protocol/net';
-import { splitHostPort } from '@ledgermq/protocol/internal';
 import {
   commitOffsetRequest,
   getGroupRequest,

@@ -1,9 +1,16 @@
-import { collectHistory, describeAnomaly, HistoryRecorder } from '@ledgermq/checker';
-import { checkJobs, markJob, type JobFacts, type JobReceipt, type JobSend } from '@ledgermq/checker/internal';
+import {
+  checkJobs,
+  collectHistory,
+  describeAnomaly,
+  HistoryRecorder,
+  markJob,
+  type JobFacts,
+  type JobReceipt,
+  type JobSend,
+} from '@ledgermq/checker';
 import { MQError, type MessageExt, type MessageInit, type Producer } from '@ledgermq/client';
 import { Administration, Cluster, portsWithTls } from '@ledgermq/client/internal';
-import { MessageProperty } from '@ledgermq/protocol';
-import { JobProperty } from '@ledgermq/protocol/internal';
+import { JobProperty, MessageProperty } from '@ledgermq/protocol';
 import { setTimeout as delay } from 'node:timers/promises';
 import { queueName } from './queue-requests.ts';
 

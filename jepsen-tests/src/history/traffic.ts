@@ -1,6 +1,14 @@
-import { checkHistory, collectHistory, describeAnomaly, HistoryRecorder, WORKLOADS } from '@ledgermq/checker';
-import type { Anomaly, AnomalyType, FinalLog } from '@ledgermq/checker';
-import { checkKeyOrder } from '@ledgermq/checker/internal';
+import {
+  checkHistory,
+  checkKeyOrder,
+  collectHistory,
+  describeAnomaly,
+  HistoryRecorder,
+  WORKLOADS,
+  type Anomaly,
+  type AnomalyType,
+  type FinalLog,
+} from '@ledgermq/checker';
 import { MQError, type MessageExt, type Producer } from '@ledgermq/client';
 import type { Administration } from '@ledgermq/client/internal';
 import { queueName } from './queue-requests.ts';

@@ -4,13 +4,15 @@ import { LEDGERMQ, ROCKETMQ_NAMESRV, until } from '@ledgermq/harness';
 import { startCluster } from '@ledgermq/harness/cluster';
 import {
   dlqTopicOf,
+  encodeAclInfo,
+  encodeUserInfo,
   MASTER_ID,
   plainTopic,
   RequestCode,
   TopicPerm,
+  userSubject,
   type BrokerData,
 } from '@ledgermq/protocol';
-import { encodeAclInfo, encodeUserInfo, userSubject } from '@ledgermq/protocol/internal';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

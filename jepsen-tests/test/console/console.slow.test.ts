@@ -1,7 +1,7 @@
 // The tests share one cluster and one page, and run in this order.
 import { Worker } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
-import { TRAFFIC_STEP_MS } from '@ledgermq/protocol/internal';
+import { TRAFFIC_STEP_MS } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { readFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';

@@ -14,8 +14,7 @@ import {
   waitForCatchUp,
   type ClusterOptions,
 } from '@ledgermq/harness/cluster';
-import { RequestCode } from '@ledgermq/protocol';
-import { decodeNodeChanges } from '@ledgermq/protocol/internal';
+import { decodeNodeChanges, RequestCode } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { operatorWith } from '../operations/operator.ts';
 import { environmentOf, serversOf } from '../../src/cluster/first-user.ts';

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { Cluster } from '@ledgermq/client/internal';
-import { messaging as m } from '@ledgermq/gateway/internal/messaging';
+import { messaging as m } from '@ledgermq/gateway/messaging';
 import { LEDGERMQ, testIf, until } from '@ledgermq/harness';
 import { RequestCode, ResponseCode, SysFlag } from '@ledgermq/protocol';
 import ava, { type ExecutionContext } from 'ava';

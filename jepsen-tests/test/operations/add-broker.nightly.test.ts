@@ -1,6 +1,5 @@
 import test from 'ava';
-import { RequestCode } from '@ledgermq/protocol';
-import { freeClientPorts } from '@ledgermq/protocol/internal';
+import { freeClientPorts, RequestCode } from '@ledgermq/protocol';
 import { CheckedLoad } from './checked-load.ts';
 import { startOperated } from './operator.ts';
 

@@ -2,7 +2,7 @@ import { text } from 'node:stream/consumers';
 import { adminRequest } from '@ledgermq/cluster';
 import { until } from '@ledgermq/harness';
 import { clientOptions, startCluster } from '@ledgermq/harness/cluster';
-import { decodeClusterView, type ClusterView } from '@ledgermq/protocol/internal';
+import { decodeClusterView, type ClusterView } from '@ledgermq/protocol';
 import test from 'ava';
 import { CheckedLoad } from './checked-load.ts';
 

@@ -4,7 +4,7 @@ import { Administration, Cluster } from '@ledgermq/client/internal';
 import type { ClusterLayout } from '@ledgermq/cluster';
 import { LEDGERMQ, scratchFolder, until, type RunResult } from '@ledgermq/harness';
 import { startCluster, waitForMasters, type TestCluster } from '@ledgermq/harness/cluster';
-import { freeClientPorts } from '@ledgermq/protocol/internal';
+import { freeClientPorts } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';

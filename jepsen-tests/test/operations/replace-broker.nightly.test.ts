@@ -1,7 +1,7 @@
 import test from 'ava';
 import { TransactionMQProducer } from '@ledgermq/client';
 import { clientOptions } from '@ledgermq/harness/cluster';
-import { freeClientPorts } from '@ledgermq/protocol/internal';
+import { freeClientPorts } from '@ledgermq/protocol';
 import { CheckedLoad } from './checked-load.ts';
 import { startOperated } from './operator.ts';
 

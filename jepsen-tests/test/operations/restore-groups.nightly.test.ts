@@ -2,7 +2,7 @@ import { mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { DefaultMQProducer } from '@ledgermq/client';
 import { scratchFolder, until } from '@ledgermq/harness';
-import { freeClientPorts } from '@ledgermq/protocol/internal';
+import { freeClientPorts } from '@ledgermq/protocol';
 import test from 'ava';
 import { startOperated } from './operator.ts';
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { messaging as m } from '@ledgermq/gateway/internal/messaging';
+import { messaging as m } from '@ledgermq/gateway/messaging';
 import { BATCH, poll, report, RETRY_MS, type Delivery, type Handler, type Role } from './way.ts';
 
 const SERVICE = '/apache.rocketmq.v2.MessagingService';

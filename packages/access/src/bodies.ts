@@ -1,4 +1,4 @@
-import { userSubject, type AclInfo, type UserInfo } from '@ledgermq/protocol/internal';
+import { userSubject, type AclInfo, type UserInfo } from '@ledgermq/protocol';
 import type { UserUpdate } from './directory/user-change.ts';
 import { invalid } from './errors.ts';
 import { actionNames } from './policy/action.ts';

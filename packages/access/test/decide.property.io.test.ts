@@ -15,8 +15,8 @@ import {
   userFromInfo,
   userToAcl,
   userToInfo,
-} from '../src/internal.ts';
-import { decodeAclInfo, decodeUserInfo, encodeAclInfo, encodeUserInfo } from '@ledgermq/protocol/internal';
+} from '../src/index.ts';
+import { decodeAclInfo, decodeUserInfo, encodeAclInfo, encodeUserInfo } from '@ledgermq/protocol';
 
 const ACTIONS = ['Pub', 'Sub', 'Get', 'Delete'];
 const NAMES = ['a', 'ab', 'abc', 'b'];

@@ -1,6 +1,5 @@
 import test from 'ava';
-import { createRequest } from '@ledgermq/protocol';
-import { claimOf, signCommand, type Claim } from '@ledgermq/protocol/internal';
+import { claimOf, createRequest, signCommand, type Claim } from '@ledgermq/protocol';
 import { responseTo } from '../src/guard/denial.ts';
 import { Guard } from '../src/guard/guard.ts';
 import { createUser } from '../src/policy/user.ts';

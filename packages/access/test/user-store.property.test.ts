@@ -4,7 +4,6 @@ import * as fc from 'fast-check';
 import { SystemRandom } from '@ledgermq/platform';
 import {
   AccessError,
-  accessLimits,
   CredentialKeys,
   decodeRecordPage,
   encodeRecordPage,
@@ -16,7 +15,8 @@ import {
   type PolicyEntry,
   type UserChange,
   type UserRecord,
-} from '../src/internal.ts';
+} from '../src/index.ts';
+import { accessLimits } from '../src/policy/limits.ts';
 
 const [OLD, NEW] = ['the-old-key-0123456789', 'the-new-key-0123456789'];
 const KEYS = new CredentialKeys(OLD);

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { RecentChanges } from '@ledgermq/access/internal';
+import { RecentChanges } from '@ledgermq/access';
 import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
-import { SystemRandom, type Clock, type Logger } from '@ledgermq/platform';
+import { system, SystemRandom, type Clock, type Logger } from '@ledgermq/platform';
 import {
   AuditFile,
   descriptorLimit,
@@ -15,19 +15,24 @@ import {
   usableCores,
   warnOfSettings,
   type Server,
-} from '@ledgermq/platform/internal/program';
-import { TEST_CONTROL_FLAG, type TestOrder } from '@ledgermq/protocol/internal';
-import { lockDataDirectory, NodeDisk, nodeLevel, type Disk } from '@ledgermq/store';
-import { Ballast, requireKnownFormats } from '@ledgermq/store/internal';
+} from '@ledgermq/platform/program';
+import { TEST_CONTROL_FLAG, type TestOrder } from '@ledgermq/protocol';
+import {
+  Ballast,
+  lockDataDirectory,
+  NodeDisk,
+  nodeLevel,
+  requireKnownFormats,
+  type Disk,
+} from '@ledgermq/store';
 import {
   launchOptions,
   openConfigurationFile,
   printableSettings,
   readBrokerConfiguration,
   thisMachine,
+  type ConfigurationFile,
 } from '@ledgermq/settings';
-import type { ConfigurationFile } from '@ledgermq/settings';
-import { system } from '@ledgermq/platform/internal';
 import { Broker } from './broker.ts';
 import { groupsOf, validConfig } from './config/config.ts';
 import type { BrokerConfig } from './config/config.ts';

@@ -1,8 +1,8 @@
-import { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access/internal';
+import { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access';
 import type { Clock, Random } from '@ledgermq/platform';
-import type { AuditFile } from '@ledgermq/platform/internal/program';
-import type { TestAnswer, TestOrder } from '@ledgermq/protocol/internal';
-import { refusalLog, type TlsMetric } from '@ledgermq/protocol/internal/tls';
+import type { AuditFile } from '@ledgermq/platform/program';
+import type { TestAnswer, TestOrder } from '@ledgermq/protocol';
+import { refusalLog, type TlsMetric } from '@ledgermq/protocol/tls';
 import { nodeNet, type NetPorts } from '@ledgermq/protocol/net';
 import { parseHostPort } from '@ledgermq/settings';
 import { AdminHttp, type AdminHost } from './node/admin/admin-http.ts';

@@ -1,4 +1,4 @@
-import { SuspendAwareClock } from '@ledgermq/platform/internal/program';
+import { SuspendAwareClock } from '@ledgermq/platform/program';
 import { NodeDisk } from '@ledgermq/store';
 import { runBrokerProgram } from './broker-program.ts';
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { SystemRandom, type Clock } from '@ledgermq/platform';
-import { descriptorLimit, LOG_WAITING_BYTES_MAX, LogOutput } from '@ledgermq/platform/internal/program';
+import { descriptorLimit, LOG_WAITING_BYTES_MAX, LogOutput } from '@ledgermq/platform/program';
 import { nodeLevel, type Disk } from '@ledgermq/store';
 import { memoryPlanOf } from './config/memory-plan.ts';
 import { BrokerError } from './errors.ts';

@@ -1,7 +1,6 @@
 import { scratchFolder } from '@ledgermq/harness';
 import { silentLogger, SystemClock, SystemRandom } from '@ledgermq/platform';
-import { createRequest, decodeKvTable, RequestCode } from '@ledgermq/protocol';
-import { freeClientPorts } from '@ledgermq/protocol/internal';
+import { createRequest, decodeKvTable, freeClientPorts, RequestCode } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, freePorts, isPortFree, nodeNet } from '@ledgermq/protocol/net';
 import { NodeDisk, nodeLevel } from '@ledgermq/store';
 import test, { type ExecutionContext } from 'ava';

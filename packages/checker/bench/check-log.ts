@@ -1,4 +1,5 @@
-import { checkLog, HistoryRecorder, type FinalLog, type OpenOperation, type PlacedId } from '../src/index.ts';
+import { HistoryRecorder, type FinalLog, type OpenOperation, type PlacedId } from '../src/index.ts';
+import { checkLog } from '../src/log/check-log.ts';
 
 // How long the log checker takes for a history of many operations: node dist/bench/check-log.js [OPERATIONS] [QUEUES]
 const [operations = 1_000_000, queues = 4] = process.argv.slice(2).map(Number);

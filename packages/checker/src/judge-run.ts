@@ -3,7 +3,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { decodeText } from '@ledgermq/platform/internal';
+import { decodeText } from '@ledgermq/platform';
 import { checkHistory } from './checks/check-history.ts';
 import { findingsOf, type Finding } from './checks/findings.ts';
 import { CheckerError } from './errors.ts';

@@ -1,4 +1,5 @@
-import type { AnomalyType, LogCheckOptions } from '../src/index.ts';
+import type { AnomalyType } from '../src/index.ts';
+import type { LogCheckOptions } from '../src/log/check-log.ts';
 import type { QueueScript } from './queue-script.ts';
 
 /** A queue history with one anomaly, and a similar correct history. */

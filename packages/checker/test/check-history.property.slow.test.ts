@@ -1,6 +1,7 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import { checkHistory, findingsOf, type AnomalyType } from '../src/index.ts';
+import { checkHistory, type AnomalyType } from '../src/index.ts';
+import { findingsOf } from '../src/checks/findings.ts';
 import { plants } from './planted-anomalies.ts';
 import { RunSimulation, STARTED_AT, historyOf, type SimulatedRun } from './run-simulation.ts';
 

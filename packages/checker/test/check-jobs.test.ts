@@ -1,6 +1,14 @@
 import test from 'ava';
-import { checkHistory, findingsOf, HistoryRecorder, type AnomalyType } from '../src/index.ts';
-import type { JobFacts, JobReceipt, JobSend, Period } from '../src/internal.ts';
+import {
+  checkHistory,
+  HistoryRecorder,
+  type AnomalyType,
+  type JobFacts,
+  type JobReceipt,
+  type JobSend,
+  type Period,
+} from '../src/index.ts';
+import { findingsOf } from '../src/checks/findings.ts';
 import { JOB_ANOMALY_TYPES } from '../src/log/anomaly.ts';
 import { allowedAnomalies } from '../src/rules/anomaly-table.ts';
 import { STRICT } from '../src/rules/conditions.ts';

@@ -1,6 +1,5 @@
 import test from 'ava';
-import { collectHistory, HistoryRecorder } from '../src/index.ts';
-import { checkKeyOrder } from '../src/internal.ts';
+import { checkKeyOrder, collectHistory, HistoryRecorder } from '../src/index.ts';
 
 /** m0 and m1 have one key, and are stored in different broker groups. */
 function anomaliesOf(

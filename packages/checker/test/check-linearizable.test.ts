@@ -5,15 +5,14 @@ import {
   consumerOffsetModel,
   describeLinearizable,
   pairOperations,
-  partitionBy,
   queueLockModel,
   topicModel,
   type HistoryRecord,
-  type LinearizableResult,
   type Model,
   type Operation,
-  type Step,
 } from '../src/index.ts';
+import { partitionBy, type Step } from '../src/linearizability/model.ts';
+import type { LinearizableResult } from '../src/linearizability/check-linearizable.ts';
 import { LEASE_MS, consumerOffset, queueLocks, simulateObject, topics } from './object-simulation.ts';
 
 const SEED = 20_261_121;

@@ -1,12 +1,8 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import {
-  appendLogModel,
-  checkLinearizable,
-  checkLog,
-  describeAnomaly,
-  describeLinearizable,
-} from '../src/index.ts';
+import { checkLinearizable, describeAnomaly, describeLinearizable } from '../src/index.ts';
+import { appendLogModel } from '../src/models/append-log-model.ts';
+import { checkLog } from '../src/log/check-log.ts';
 import { corruptions, disturb } from './queue-corruption.ts';
 import { choices, simulateQueue, withFinalReads, type SimulatedQueue } from './queue-simulation.ts';
 

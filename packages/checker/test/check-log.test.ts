@@ -1,5 +1,7 @@
 import test from 'ava';
-import { LOG_ANOMALY_TYPES, checkLog, describeAnomaly, type FinalLog } from '../src/index.ts';
+import { describeAnomaly, type FinalLog } from '../src/index.ts';
+import { LOG_ANOMALY_TYPES } from '../src/log/anomaly.ts';
+import { checkLog } from '../src/log/check-log.ts';
 import { logAnomalyCases } from './log-anomaly-cases.ts';
 import { readAnomalyCases } from './read-anomaly-cases.ts';
 import { QUEUE, QueueScript } from './queue-script.ts';

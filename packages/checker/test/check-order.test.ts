@@ -5,8 +5,8 @@ import {
   pairOperations,
   type FinalLog,
   type OpenOperation,
-  type OrderCheckOptions,
 } from '../src/index.ts';
+import type { OrderCheckOptions } from '../src/order/check-order.ts';
 
 /** Calls of the listeners of one group, for one queue. */
 class Calls {

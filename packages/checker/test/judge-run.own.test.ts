@@ -2,7 +2,9 @@ import test from 'ava';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { judgeRun, readHistoryFile, type RunVerdict } from '../src/index.ts';
+import { judgeRun } from '../src/index.ts';
+import { readHistoryFile } from '../src/history/history-file.ts';
+import type { RunVerdict } from '../src/judge-run.ts';
 import { CLUSTER, RunScript } from './run-script.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ledgermq-runs-'));

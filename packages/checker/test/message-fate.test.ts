@@ -1,5 +1,5 @@
 import test from 'ava';
-import { checkFates, type HandlerCall, type MessageFate, type Period } from '../src/internal.ts';
+import { checkFates, type HandlerCall, type MessageFate, type Period } from '../src/index.ts';
 
 function call(startedAt: number, outcome: HandlerCall['outcome'] = 'consumed', restMs = 0): HandlerCall {
   return { startedAt, endedAt: startedAt + 10, outcome, restMs };

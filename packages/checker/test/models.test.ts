@@ -1,16 +1,16 @@
 import test from 'ava';
 import {
   HistoryRecorder,
-  QUEUE_LOCK_DEFAULTS,
-  appendLogModel,
   checkLinearizable,
   consumerOffsetModel,
   pairOperations,
   queueLockModel,
   topicModel,
-  type LinearizableResult,
   type Model,
 } from '../src/index.ts';
+import { QUEUE_LOCK_DEFAULTS } from '../src/models/queue-lock-model.ts';
+import { appendLogModel } from '../src/models/append-log-model.ts';
+import type { LinearizableResult } from '../src/linearizability/check-linearizable.ts';
 
 interface Asked {
   readonly f: string;

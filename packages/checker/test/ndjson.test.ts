@@ -1,6 +1,7 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import { CheckerError, HistoryReader, encodeRecord, type HistoryRecord } from '../src/index.ts';
+import { CheckerError, encodeRecord, type HistoryRecord } from '../src/index.ts';
+import { HistoryReader } from '../src/history/ndjson.ts';
 
 const SEED = 20_261_121;
 

@@ -1,5 +1,6 @@
 import test from 'ava';
-import { checkHistory, HistoryRecorder, type Outcome } from '../src/index.ts';
+import { checkHistory, HistoryRecorder } from '../src/index.ts';
+import type { Outcome } from '../src/history/operation.ts';
 
 /** Without an outcome it is a mark. */
 type Step = readonly [f: string, value?: object, outcome?: Outcome];

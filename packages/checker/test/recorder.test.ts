@@ -1,11 +1,7 @@
 import test from 'ava';
-import {
-  HistoryRecorder,
-  finalLogsOf,
-  mergeHistories,
-  pairOperations,
-  type HistoryRecord,
-} from '../src/index.ts';
+import { HistoryRecorder, pairOperations, type HistoryRecord } from '../src/index.ts';
+import { finalLogsOf } from '../src/history/final-log.ts';
+import { mergeHistories } from '../src/history/merge.ts';
 
 function recorderWithClock(): { recorder: HistoryRecorder; at: (time: number) => void } {
   let now = 1_000_000;

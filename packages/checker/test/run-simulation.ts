@@ -2,10 +2,10 @@ import {
   HistoryRecorder,
   collectHistory,
   type FinalLog,
-  type History,
   type HistoryRecord,
   type PlacedId,
 } from '../src/index.ts';
+import type { History } from '../src/history/history.ts';
 
 /** A recorded run. Its final logs are separate so that tests can change them. */
 export interface SimulatedRun {

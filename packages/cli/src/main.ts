@@ -1,4 +1,4 @@
-import { CommandError, UsageError } from '@ledgermq/admin/internal';
+import { CommandError, UsageError } from '@ledgermq/admin';
 import { MQError } from '@ledgermq/client/internal';
 import { ClusterError } from '@ledgermq/cluster';
 import { ProtocolError } from '@ledgermq/protocol';

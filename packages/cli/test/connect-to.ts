@@ -1,4 +1,4 @@
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { splitHostPort } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 
 const CONNECT_MS_MAX = 60_000;

@@ -1,5 +1,5 @@
 import { portsWithTls } from '@ledgermq/client/internal';
-import { startConsole } from '@ledgermq/console/internal';
+import { startConsole } from '@ledgermq/console';
 import { LEDGERMQ } from '@ledgermq/harness';
 import test from 'ava';
 import { fork } from 'node:child_process';

@@ -18,7 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { AccessDeniedException, DefaultMQProducer, type ClientOptions } from '@ledgermq/client';
 import { adminRequest } from '@ledgermq/cluster';
-import { readCredentialsFile } from '@ledgermq/settings/internal';
+import { readCredentialsFile } from '@ledgermq/settings';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { hostsOf, podsOf, readManifests, secretsOf } from './kubernetes-pods.ts';

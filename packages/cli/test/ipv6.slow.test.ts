@@ -2,8 +2,7 @@ import test from 'ava';
 import { Admin, DefaultMQProducer } from '@ledgermq/client';
 import { runCli, testIf, until } from '@ledgermq/harness';
 import { startCluster } from '@ledgermq/harness/cluster';
-import { createRequest, RequestCode } from '@ledgermq/protocol';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { createRequest, RequestCode, splitHostPort } from '@ledgermq/protocol';
 import { isPortFree } from '@ledgermq/protocol/net';
 import { connectTo } from './connect-to.ts';
 

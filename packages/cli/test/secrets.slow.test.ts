@@ -1,8 +1,14 @@
 import { createCertificates } from '@ledgermq/cluster';
 import { runCli, scratchFolder, until } from '@ledgermq/harness';
 import { createCluster } from '@ledgermq/harness/cluster';
-import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { signCommand, type Credentials } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  RequestCode,
+  ResponseCode,
+  signCommand,
+  type Credentials,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import test from 'ava';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';

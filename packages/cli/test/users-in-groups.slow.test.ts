@@ -3,8 +3,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ServerProcess } from '@ledgermq/cluster';
 import { scratchFolder, until } from '@ledgermq/harness';
-import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeUserInfos, signCommand } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  decodeUserInfos,
+  RequestCode,
+  ResponseCode,
+  signCommand,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { freePorts } from '@ledgermq/protocol/net';
 import test, { type ExecutionContext } from 'ava';
 import { connectTo } from './connect-to.ts';

@@ -75,7 +75,7 @@ export { json, text, topic, type Codec, type Topic } from './message/topic.ts';
 
 export type { ClientOptions, Logger, ShutdownOptions, StartOptions } from './options/config.ts';
 export { AccessDeniedException, type MissingPermission } from './network/access-denied.ts';
-export type { Credentials, GroupLimits } from '@ledgermq/protocol/internal';
+export type { Credentials, GroupLimits } from '@ledgermq/protocol';
 export type { OpenTelemetry } from './options/telemetry.ts';
 export type { TlsOptions } from '@ledgermq/protocol/net';
 export type { MessageQueue, RetryPolicy } from '@ledgermq/protocol';

@@ -1,5 +1,11 @@
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { claimOf, encodeAccessRefusal, SigningKey } from '@ledgermq/protocol/internal';
+import {
+  claimOf,
+  createRequest,
+  encodeAccessRefusal,
+  RequestCode,
+  ResponseCode,
+  SigningKey,
+} from '@ledgermq/protocol';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { inspect } from 'node:util';

@@ -2,6 +2,7 @@ import {
   createResponse,
   decodeCommand,
   decodeRouteRequestHeader,
+  encodeAbsentQueues,
   encodeClusterInfo,
   encodeCommand,
   encodeTopicRoute,
@@ -11,7 +12,6 @@ import {
   type QueueData,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { encodeAbsentQueues } from '@ledgermq/protocol/internal';
 import { CONNECTION_DEFAULTS, Listener } from '@ledgermq/protocol/net';
 import { Watch } from './signals.ts';
 

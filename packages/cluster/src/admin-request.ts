@@ -1,7 +1,7 @@
 import { request, type IncomingMessage, type RequestOptions } from 'node:http';
 import { connect } from 'node:tls';
-import { splitHostPort } from '@ledgermq/protocol/internal';
-import { ClientTls } from '@ledgermq/protocol/internal/tls';
+import { splitHostPort } from '@ledgermq/protocol';
+import { ClientTls } from '@ledgermq/protocol/tls';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 
 export interface AdminRequestOptions extends Pick<RequestOptions, 'method' | 'headers'> {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { replaceFile } from '@ledgermq/platform/internal/program';
+import { replaceFile } from '@ledgermq/platform/program';
 import { freePorts, isPortFree, type TlsOptions } from '@ledgermq/protocol/net';
 import {
   freeClientPorts,
@@ -10,10 +10,15 @@ import {
   splitHostPort,
   TEST_CONTROL_FLAG,
   type GroupMode,
-} from '@ledgermq/protocol/internal';
-import { describeFault, namesrvOption, readBrokerSettings } from '@ledgermq/settings';
-import { readCredentialsFile, type Keys } from '@ledgermq/settings/internal';
-import { system } from '@ledgermq/platform/internal';
+} from '@ledgermq/protocol';
+import {
+  describeFault,
+  namesrvOption,
+  readBrokerSettings,
+  readCredentialsFile,
+  type Keys,
+} from '@ledgermq/settings';
+import { system } from '@ledgermq/platform';
 import { certificateFilesIn, createCertificates, type CertificateFiles } from './security/certificates.ts';
 import {
   addressesOf,

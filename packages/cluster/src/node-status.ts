@@ -1,5 +1,5 @@
 import { json } from 'node:stream/consumers';
-import type { NodeStatus } from '@ledgermq/protocol/internal';
+import type { NodeStatus } from '@ledgermq/protocol';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 import { adminRequest } from './admin-request.ts';
 import type { ClusterLayout } from './layout/cluster-layout.ts';

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { TlsFiles } from '@ledgermq/settings/internal';
+import { TlsFiles } from '@ledgermq/settings';
 import { testIf } from '@ledgermq/harness';
 import { createCertificates, createDeploymentSecrets } from '../src/index.ts';
 

@@ -1,5 +1,5 @@
 import { scratchFolder, type Owner } from '@ledgermq/harness';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { splitHostPort } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 import { layoutOnFreePorts, LocalCluster, type LocalClusterOptions } from '../src/index.ts';
 

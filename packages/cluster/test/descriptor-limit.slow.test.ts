@@ -2,8 +2,7 @@ import { once } from 'node:events';
 import { connect as connectSocket, type Socket } from 'node:net';
 import test from 'ava';
 import { testIf, until } from '@ledgermq/harness';
-import { createRequest, encodeCommand, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { createRequest, encodeCommand, RequestCode, ResponseCode, splitHostPort } from '@ledgermq/protocol';
 import { ANSWER_MS_MAX, connectTo, newCluster } from './cluster-fixture.ts';
 
 const LIMIT = 256;

@@ -6,7 +6,7 @@ import {
   type ClientDuplexStream,
   type ClientReadableStream,
 } from '@grpc/grpc-js';
-import { messaging as m } from '@ledgermq/gateway/internal/messaging';
+import { messaging as m } from '@ledgermq/gateway/messaging';
 
 type Resource = m.Resource.$Properties;
 

@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import { messaging as m } from '@ledgermq/gateway/internal/messaging';
+import { messaging as m } from '@ledgermq/gateway/messaging';
 import { LEDGERMQ, scratchFolder, until } from '@ledgermq/harness';
 import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from '../src/index.ts';
 import { GrpcClient, type Keys, type Received } from './grpc-client.ts';

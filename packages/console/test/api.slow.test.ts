@@ -1,4 +1,4 @@
-import { AdminPorts, probesWith, type AdminTransport } from '@ledgermq/admin/internal';
+import { AdminPorts, probesWith, type AdminTransport } from '@ledgermq/admin';
 import { DefaultMQProducer } from '@ledgermq/client';
 import { portsWithTls } from '@ledgermq/client/internal';
 import { adminRequest, type LocalCluster } from '@ledgermq/cluster';

@@ -1,4 +1,4 @@
-import { BodyText, jsonPieces } from '@ledgermq/admin/internal';
+import { BodyText, jsonPieces } from '@ledgermq/admin';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { jsonFields } from '../src/api/messages/json-fields.ts';

@@ -10,7 +10,7 @@ import { request, type IncomingHttpHeaders, type IncomingMessage } from 'node:ht
 import { text } from 'node:stream/consumers';
 import { Errors } from 'typebox/schema';
 import { ProblemDetails } from '../src/api/schemas/common.ts';
-import { NodeProcesses, startConsole, type ConsoleOptions, type ConsoleServer } from '../src/internal.ts';
+import { NodeProcesses, startConsole, type ConsoleOptions, type ConsoleServer } from '../src/index.ts';
 import { OPERATIONS } from '../src/server/app.ts';
 
 export interface Response<Json> {

@@ -1,6 +1,11 @@
 import type { Cluster, Gap } from '@ledgermq/client/internal';
-import { createRequest, createResponse, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import type { TrafficPoint } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  createResponse,
+  RequestCode,
+  ResponseCode,
+  type TrafficPoint,
+} from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import test from 'ava';
 import { trafficSums } from '../src/api/traffic-sums.ts';

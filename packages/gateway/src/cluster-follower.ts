@@ -1,14 +1,15 @@
-import { untilBeat } from '@ledgermq/platform/internal';
+import { untilBeat, type Logger, type TimerHandle } from '@ledgermq/platform';
 import { inspect } from 'node:util';
-import type { Logger, TimerHandle } from '@ledgermq/platform';
 import {
   createRequest,
   decodeClusterInfo,
+  decodeClusterView,
+  joinHostPort,
   RequestCode,
   ResponseCode,
+  type ClusterView,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { decodeClusterView, joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, type Connection, type NetPorts } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import type { Gateway } from './gateway.ts';

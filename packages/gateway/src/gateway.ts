@@ -1,7 +1,6 @@
-import type { Logger } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import { frameBytes, type ClusterSecret } from '@ledgermq/protocol';
-import { joinHostPort, clientBytesOf, FrameGate } from '@ledgermq/protocol/internal';
+import { ThrottledWarnings, type Logger } from '@ledgermq/platform';
+import { messageOf } from '@ledgermq/platform/program';
+import { clientBytesOf, frameBytes, FrameGate, joinHostPort, type ClusterSecret } from '@ledgermq/protocol';
 import {
   ClientPlaces,
   CONNECTION_DEFAULTS,
@@ -15,7 +14,6 @@ import {
   type Rejection,
 } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
-import { ThrottledWarnings } from '@ledgermq/platform/internal';
 import { ClientSession, type SessionClient, type SessionPorts } from './relay/client-session.ts';
 import { GrpcPort, type GrpcOptions } from './grpc/grpc-port.ts';
 import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from './relay/local-client.ts';

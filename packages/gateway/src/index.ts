@@ -1,2 +1,1 @@
-export { Gateway, type GatewayGroup, type GatewayOptions } from './gateway.ts';
-export type { GrpcOptions } from './grpc/grpc-port.ts';
+export { Gateway } from './gateway.ts';

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { parseArgs } from 'node:util';
-import { serveMetrics } from '@ledgermq/metrics/internal';
+import { serveMetrics } from '@ledgermq/metrics';
 import { SystemRandom } from '@ledgermq/platform';
 import {
   adaptedLogger,
@@ -10,25 +10,24 @@ import {
   standardLog,
   usableMemory,
   type Server,
-} from '@ledgermq/platform/internal/program';
-import { refusalLog, ServerTls, tlsMetrics } from '@ledgermq/protocol/internal/tls';
+} from '@ledgermq/platform/program';
+import { refusalLog, ServerTls, tlsMetrics } from '@ledgermq/protocol/tls';
 import { nodeNet } from '@ledgermq/protocol/net';
 import {
   addressesIn,
-  describeFault,
-  openConfigurationFile,
-  parseHostPort,
-  thisMachine,
-} from '@ledgermq/settings';
-import type { BrokerSettings, HostPort } from '@ledgermq/settings';
-import {
   configuredPorts,
+  describeFault,
   GATEWAY_TLS_OPTIONS,
   gatewayTls,
+  openConfigurationFile,
+  parseHostPort,
   readGatewayConfiguration,
   readSecretFile,
+  thisMachine,
   TlsFiles,
-} from '@ledgermq/settings/internal';
+  type BrokerSettings,
+  type HostPort,
+} from '@ledgermq/settings';
 import { pino } from 'pino';
 import { ClusterFollower } from './cluster-follower.ts';
 import { Gateway } from './gateway.ts';

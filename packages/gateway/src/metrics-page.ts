@@ -1,10 +1,5 @@
-import {
-  addClientMetrics,
-  addProcessMetrics,
-  SampledMetrics,
-  type MetricsClock,
-} from '@ledgermq/metrics/internal';
-import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
+import { addClientMetrics, addProcessMetrics, SampledMetrics, type MetricsClock } from '@ledgermq/metrics';
+import type { TlsMetric } from '@ledgermq/protocol/tls';
 import { REJECTIONS } from '@ledgermq/protocol/net';
 import type { GatewayFigures, GroupFigures } from './gateway.ts';
 

@@ -1,8 +1,7 @@
 import type { Logger, Random } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
+import { messageOf } from '@ledgermq/platform/program';
 import { ClusterSecret, proveClusterSecret, type ProofRequester } from '@ledgermq/protocol';
-import { addressList, parseNetworkAddress, type BrokerSettings } from '@ledgermq/settings';
-import { proxiesInFrontOf } from '@ledgermq/settings/internal';
+import { addressList, parseNetworkAddress, proxiesInFrontOf, type BrokerSettings } from '@ledgermq/settings';
 
 const PROOF_TIMEOUT_MS = 1_000;
 

@@ -1,4 +1,4 @@
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import type { GatewayGroup } from './gateway.ts';
 

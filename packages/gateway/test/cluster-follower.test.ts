@@ -6,10 +6,12 @@ import {
   createRequest,
   encodeClusterInfo,
   encodeCommand,
+  freeClientPorts,
+  joinHostPort,
   RequestCode,
   ResponseCode,
+  type ClusterView,
 } from '@ledgermq/protocol';
-import { freeClientPorts, joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledgermq/protocol/net';
 import { ClusterFollower, type FollowerOptions } from '../src/cluster-follower.ts';
 import { Gateway } from '../src/index.ts';

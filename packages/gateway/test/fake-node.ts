@@ -1,13 +1,14 @@
 import {
   createResponse,
   decodeCommand,
+  encodeClusterView,
   encodeCommand,
   RequestCode,
   ResponseCode,
+  type ClusterView,
   type RemotingCommand,
   type ResponseParts,
 } from '@ledgermq/protocol';
-import { encodeClusterView, type ClusterView } from '@ledgermq/protocol/internal';
 import { CONNECTION_DEFAULTS, Listener, type Connection } from '@ledgermq/protocol/net';
 
 export interface Received {

@@ -8,11 +8,13 @@ import {
   createResponse,
   decodeCommand,
   encodeCommand,
+  freeClientPorts,
+  NOT_LEADER,
+  reclaimPort,
   RequestCode,
   ResponseCode,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { freeClientPorts, NOT_LEADER, reclaimPort } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledgermq/protocol/net';
 import { Gateway } from '../src/index.ts';
 import { metricsPage } from '../src/metrics-page.ts';

@@ -9,18 +9,22 @@ import {
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
-import { encodeHostAddress, recordSize, RequestCode, ResponseCode, writeRecord } from '@ledgermq/protocol';
 import {
   decodeSettlements,
   encodeDeliveryPolicy,
+  encodeHostAddress,
   encodeSettleResults,
   encodeTopicQueues,
   keyMovedRemark,
   KEYS_SWITCHING,
   NOT_LEADER,
   RECEIVED_LEASE_BYTES,
+  recordSize,
+  RequestCode,
+  ResponseCode,
   writeReceivedLease,
-} from '@ledgermq/protocol/internal';
+  writeRecord,
+} from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { messaging as m } from '../src/grpc/fields.ts';
 import { Code } from '../src/grpc/status.ts';

@@ -1,7 +1,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
-import { createResponse, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { encodeTopicQueues, type Lease } from '@ledgermq/protocol/internal';
+import {
+  createResponse,
+  encodeTopicQueues,
+  ResponseCode,
+  type Lease,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { Deliveries, type Delivery } from '../src/grpc/deliveries.ts';
 import { Placement } from '../src/grpc/placement.ts';
 import { Presence, type Whereabouts } from '../src/grpc/presence.ts';

@@ -11,12 +11,12 @@ import {
   encodeCommand,
   encodeHostAddress,
   encodeSendHeaderV2,
+  grpcSignatureFields,
   queueOfShardingKey,
   RequestCode,
   SysFlag,
+  type MessageRecord,
 } from '@ledgermq/protocol';
-import type { MessageRecord } from '@ledgermq/protocol';
-import { grpcSignatureFields } from '@ledgermq/protocol/internal';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { acceptedTypes } from '../src/grpc/calls/route-calls.ts';
 import { plainBodyOf, type PlainBody } from '../src/grpc/messages/plain-body.ts';
@@ -29,7 +29,8 @@ import type { Route } from '../src/grpc/routes.ts';
 import { sendFrameOf } from '../src/grpc/messages/send-frame.ts';
 import { sentMessageOf } from '../src/grpc/messages/sent-message.ts';
 import { CallError, Code } from '../src/grpc/status.ts';
-import { Gateway, type GrpcOptions } from '../src/index.ts';
+import { Gateway } from '../src/index.ts';
+import type { GrpcOptions } from '../src/grpc/grpc-port.ts';
 import { TestClock } from './test-clock.ts';
 
 const MIB = 1024 * 1024;

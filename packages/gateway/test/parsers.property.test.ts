@@ -1,7 +1,12 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import { decodeRecallHandle, encodeRecallHandle, ProtocolError } from '@ledgermq/protocol';
-import { decodeAckHeader, Reservations } from '@ledgermq/protocol/internal';
+import {
+  decodeAckHeader,
+  decodeRecallHandle,
+  encodeRecallHandle,
+  ProtocolError,
+  Reservations,
+} from '@ledgermq/protocol';
 import { MemoryBudget } from '@ledgermq/protocol/net';
 import { decoded } from '../src/grpc/calls/codec.ts';
 import { receiptHandleOf, receiptOf } from '../src/grpc/calls/receipt.ts';

@@ -1,7 +1,6 @@
 import { deflateSync } from 'node:zlib';
 import test from 'ava';
-import { SysFlag } from '@ledgermq/protocol';
-import { FrameGate, Reservations, reservedBody, type Reservation } from '@ledgermq/protocol/internal';
+import { FrameGate, Reservations, reservedBody, SysFlag, type Reservation } from '@ledgermq/protocol';
 import { MemoryBudget, nodeNet } from '@ledgermq/protocol/net';
 import { TestClock } from './test-clock.ts';
 

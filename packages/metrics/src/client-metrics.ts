@@ -1,4 +1,4 @@
-import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
+import type { TlsMetric } from '@ledgermq/protocol/tls';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
 import type { SampledMetrics, Samples } from './sampled-metrics.ts';
 

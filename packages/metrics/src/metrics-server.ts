@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import { withPort } from '@ledgermq/protocol/internal';
-import { guardHttpServer, type RefusalListener } from '@ledgermq/protocol/internal/tls';
+import { withPort } from '@ledgermq/protocol';
+import { guardHttpServer, type RefusalListener } from '@ledgermq/protocol/tls';
 import type { TlsAcceptor } from '@ledgermq/protocol/net';
 import { prometheusContentType } from 'prom-client';
 

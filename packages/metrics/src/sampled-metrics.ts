@@ -1,6 +1,5 @@
-import type { Clock } from '@ledgermq/platform';
+import { sleep, Turns, type Clock } from '@ledgermq/platform';
 import { Gauge, Registry } from 'prom-client';
-import { sleep, Turns } from '@ledgermq/platform/internal';
 import type { Buckets } from './buckets.ts';
 
 export type Labels = Record<string, string>;

@@ -1,5 +1,5 @@
-import { CredentialKeys } from '@ledgermq/access/internal';
-import { serveMetrics } from '@ledgermq/metrics/internal';
+import { CredentialKeys } from '@ledgermq/access';
+import { serveMetrics } from '@ledgermq/metrics';
 import {
   adaptedLogger,
   AuditFile,
@@ -12,17 +12,18 @@ import {
   usableMemory,
   warnOfSettings,
   type Server,
-} from '@ledgermq/platform/internal/program';
+} from '@ledgermq/platform/program';
 import { ClusterSecret, isLoopback } from '@ledgermq/protocol';
-import { refusalLog, ServerTls, tlsMetrics } from '@ledgermq/protocol/internal/tls';
+import { refusalLog, ServerTls, tlsMetrics } from '@ledgermq/protocol/tls';
 import { nodeNet } from '@ledgermq/protocol/net';
 import {
   launchOptions,
   openConfigurationFile,
   parseHostPort,
   parseListenerAddress,
+  readSecretFile,
+  TlsFiles,
 } from '@ledgermq/settings';
-import { readSecretFile, TlsFiles } from '@ledgermq/settings/internal';
 import { lockDataDirectory } from '@ledgermq/store';
 import { pino } from 'pino';
 import { parseNamesrvArgs, type NamesrvConfig } from './config.ts';

@@ -1,4 +1,4 @@
-import type { RefusalLog } from '@ledgermq/access/internal';
+import type { RefusalLog } from '@ledgermq/access';
 import {
   addClientMetrics,
   addProcessMetrics,
@@ -6,9 +6,9 @@ import {
   SampledMetrics,
   type ClientMemory,
   type MetricsClock,
-} from '@ledgermq/metrics/internal';
+} from '@ledgermq/metrics';
 import { MASTER_ID } from '@ledgermq/protocol';
-import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
+import type { TlsMetric } from '@ledgermq/protocol/tls';
 import { REJECTIONS, type Rejection } from '@ledgermq/protocol/net';
 import type { RouteTable } from './routes/route-table.ts';
 import type { BrokerView } from './routes/route-view.ts';

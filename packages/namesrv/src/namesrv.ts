@@ -1,14 +1,15 @@
 import { randomInt } from 'node:crypto';
+import { AuditLog, RecentChanges, CredentialKeys, RefusalLog, type AuditLines } from '@ledgermq/access';
+import { ThrottledWarnings } from '@ledgermq/platform';
 import {
-  AuditLog,
-  RecentChanges,
-  CredentialKeys,
-  RefusalLog,
-  type AuditLines,
-} from '@ledgermq/access/internal';
-import { ThrottledWarnings } from '@ledgermq/platform/internal';
-import { MissingTopics } from '@ledgermq/protocol/internal';
-import { decodeCommand, encodeCommand, isOneway, type Frame, type RemotingCommand } from '@ledgermq/protocol';
+  clientBytesOf,
+  decodeCommand,
+  encodeCommand,
+  isOneway,
+  MissingTopics,
+  type Frame,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import {
   ClientPlaces,
   CONNECTION_DEFAULTS,
@@ -21,7 +22,6 @@ import {
   type NetPorts,
   type Rejection,
 } from '@ledgermq/protocol/net';
-import { clientBytesOf } from '@ledgermq/protocol/internal';
 import { parseHostPort, parseListenerAddress } from '@ledgermq/settings';
 import type { NamesrvConfig } from './config.ts';
 import type { NamesrvFigures } from './metrics-page.ts';

@@ -1,15 +1,8 @@
-import {
-  CredentialKeys,
-  encodeRecordPage,
-  isAdministrative,
-  policyEntry,
-  UserStore,
-} from '@ledgermq/access/internal';
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { NAMESRV_REQUESTS, signCommand } from '@ledgermq/protocol/internal';
+import { CredentialKeys, encodeRecordPage, isAdministrative, policyEntry, UserStore } from '@ledgermq/access';
+import { createRequest, NAMESRV_REQUESTS, RequestCode, ResponseCode, signCommand } from '@ledgermq/protocol';
 import type { Connection } from '@ledgermq/protocol/net';
 import test from 'ava';
-import { parseNamesrvArgs, type NamesrvConfig } from '../src/index.ts';
+import { parseNamesrvArgs, type NamesrvConfig } from '../src/config.ts';
 import { member, permOf, registerRequest, SECRET, startNamesrv } from './namesrv-fixture.ts';
 
 const ACCESS_CONTROL = { clusterSecret: SECRET, authenticationEnabled: true, authorizationEnabled: true };

@@ -12,7 +12,8 @@ import {
 } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 import type { ExecutionContext } from 'ava';
-import { Namesrv, namesrvDefaults, type NamesrvConfig } from '../src/index.ts';
+import { Namesrv, namesrvDefaults } from '../src/index.ts';
+import type { NamesrvConfig } from '../src/config.ts';
 
 export const SECRET = 'the secret of the cluster';
 export const silent = { info(): void {}, warn(): void {} };

@@ -1,21 +1,23 @@
-import { decodeRecordPage, encodeRecordPage } from '@ledgermq/access/internal';
+import { decodeRecordPage, encodeRecordPage } from '@ledgermq/access';
 import {
+  CAPACITIES,
   createRequest,
+  decodeCapacities,
   decodeClusterInfo,
   decodeTopicList,
   decodeTopicRoute,
+  laterMasterTerm,
   RequestCode,
   ResponseCode,
 } from '@ledgermq/protocol';
-import { laterMasterTerm } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, nodeNet, type Connection } from '@ledgermq/protocol/net';
-import { CAPACITIES, decodeCapacities } from '@ledgermq/protocol/internal';
 import { routeTableLimitsOf } from '../src/routes/route-limits.ts';
 import test from 'ava';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Namesrv, namesrvDefaults, parseNamesrvArgs, type NamesrvConfig } from '../src/index.ts';
+import { Namesrv, namesrvDefaults } from '../src/index.ts';
+import { parseNamesrvArgs, type NamesrvConfig } from '../src/config.ts';
 import { member, permOf, quiet, registerRequest, SECRET, silent, startNamesrv } from './namesrv-fixture.ts';
 
 for (const compressed of [false, true]) {

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { signalServer } from '@ledgermq/platform/internal/program';
+import { signalServer } from '@ledgermq/platform/program';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-import { CredentialKeys, encodeRecordPage, UserStore } from '@ledgermq/access/internal';
+import { CredentialKeys, encodeRecordPage, UserStore } from '@ledgermq/access';
 import test from 'ava';
 import { UserRelay, type NodeOrigin } from '../src/processors/user-relay.ts';
 

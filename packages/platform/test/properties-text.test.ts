@@ -1,5 +1,5 @@
 import test from 'ava';
-import { readProperties } from '../src/internal.ts';
+import { readProperties } from '../src/index.ts';
 
 /** How java.util.Properties of Java 17 parses each text. */
 const CASES: readonly (readonly [string, Readonly<Record<string, string>>])[] = [

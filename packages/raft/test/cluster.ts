@@ -2,15 +2,15 @@ import { silentLogger, type Logger, type Random } from '@ledgermq/platform';
 import {
   ENTRY_HEADER_BYTES,
   EntryKind,
-  RaftNode,
   allocateFrame,
   raftConfigDefaults,
   type Message,
   type ProposeResult,
   type RaftConfig,
-  type Ready,
-  type SnapshotChunk,
 } from '../src/index.ts';
+import { RaftNode } from '../src/core/node.ts';
+import type { Ready } from '../src/core/ready.ts';
+import type { SnapshotChunk } from '../src/wire/message.ts';
 import { Machine, type KeptSnapshot } from './machine.ts';
 import { lastOf, SimulatedDisk, type DiskFault } from './simulated-disk.ts';
 

@@ -4,7 +4,6 @@ import {
   ENTRY_HEADER_BYTES,
   EntryKind,
   INITIAL_HARD_STATE,
-  RaftNode,
   allocateFrame,
   configurationOf,
   raftConfigDefaults,
@@ -12,6 +11,7 @@ import {
   type HardState,
   type Message,
 } from '../src/index.ts';
+import { RaftNode } from '../src/core/node.ts';
 import { MemoryHardStateStorage, MemoryLogStorage } from '../testing/memory-storage.ts';
 import { TERM_MAX, TermReach } from '../src/core/term-reach.ts';
 import { ledByN1, type Cluster } from './cluster.ts';

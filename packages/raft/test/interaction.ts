@@ -6,8 +6,8 @@ import {
   type ConfigurationState,
   type Entry,
   type Message,
-  type Ready,
 } from '../src/index.ts';
+import type { Ready } from '../src/core/ready.ts';
 import { Cluster } from './cluster.ts';
 import { allEntries } from './simulated-disk.ts';
 

@@ -1,13 +1,13 @@
 import test from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import {
-  RaftNode,
   configurationOf,
   raftConfigDefaults,
   type ConfigurationState,
   type Message,
   type MemberState,
 } from '../src/index.ts';
+import { RaftNode } from '../src/core/node.ts';
 import { MemoryLogStorage } from '../testing/memory-storage.ts';
 import { Cluster, ledByN1 } from './cluster.ts';
 import { plainVote } from './plain-vote.ts';

@@ -3,7 +3,6 @@ import { silentLogger } from '@ledgermq/platform';
 import {
   ENTRY_HEADER_BYTES,
   EntryKind,
-  RaftNode,
   allocateFrame,
   configurationOf,
   encodeConfiguration,
@@ -12,6 +11,7 @@ import {
   type ConfigurationState,
   type Entry,
 } from '../src/index.ts';
+import { RaftNode } from '../src/core/node.ts';
 import { MemoryLogStorage } from '../testing/memory-storage.ts';
 import { Cluster, ledByN1 } from './cluster.ts';
 import { plainAnswer, plainVote } from './plain-vote.ts';

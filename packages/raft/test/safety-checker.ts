@@ -5,8 +5,8 @@ import {
   type ConfigurationState,
   type Entry,
   type LogStorage,
-  type Ready,
 } from '../src/index.ts';
+import type { Ready } from '../src/core/ready.ts';
 import type { Cluster, Member } from './cluster.ts';
 import { decides, overlap } from './quorums.ts';
 

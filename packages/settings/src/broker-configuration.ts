@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { SEND_WAIT_MS, type BrokerSettings } from './broker/broker-settings.ts';
 import { readBrokerSettings } from './broker/broker-settings-reader.ts';
 import { diskShortage, fittedToDisk, tooLargeForDisk } from './broker/disk-defaults.ts';

@@ -1,6 +1,6 @@
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs';
 import { hostname, homedir, networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
-import { decodeText } from '@ledgermq/platform/internal';
+import { decodeText } from '@ledgermq/platform';
 import { FILE_BYTES_MAX, type ConfigurationFile } from './files/configuration-file.ts';
 import type { Machine } from './rocketmq/broker-groups.ts';
 

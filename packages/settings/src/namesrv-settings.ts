@@ -1,5 +1,5 @@
 import type { TSchema } from 'typebox';
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { logSettings } from './broker/log-settings.ts';
 import { partsOf, setPart, tlsRelation, tlsSetting } from './broker/tls-settings.ts';
 import { accessSwitches, NEEDS_SECRET, needsAuthentication } from './broker/access-settings.ts';

@@ -1,8 +1,15 @@
 import type { X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { createSecureContext, type SecureVersion } from 'node:tls';
-import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { certificatesIn, pemOf, privateKeyIn, requirePair } from '@ledgermq/platform/internal';
+import {
+  certificatesIn,
+  pemOf,
+  privateKeyIn,
+  requirePair,
+  type Clock,
+  type Logger,
+  type TimerHandle,
+} from '@ledgermq/platform';
 import type { TlsSettings } from './broker/tls-settings.ts';
 import { openConfigurationFile, textOf } from './file-source.ts';
 

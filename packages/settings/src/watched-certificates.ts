@@ -1,6 +1,5 @@
 import process from 'node:process';
-import { SystemClock } from '@ledgermq/platform';
-import { printable } from '@ledgermq/platform/internal';
+import { printable, SystemClock } from '@ledgermq/platform';
 import { TlsFiles } from './tls-files.ts';
 
 /**

@@ -1,13 +1,8 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
 import { removedSettings } from '../src/broker/removed-settings.ts';
-import {
-  describeFault,
-  printableSettings,
-  readBrokerConfiguration,
-  type BrokerConfiguration,
-  type BrokerSources,
-} from '../src/index.ts';
+import { describeFault, printableSettings, readBrokerConfiguration } from '../src/index.ts';
+import type { BrokerConfiguration, BrokerSources } from '../src/broker-configuration.ts';
 
 const machine = { hostName: 'machine-1', address: '10.0.0.1', homeDir: '/home/mq' };
 

@@ -1,6 +1,7 @@
 import test from 'ava';
-import { readBrokerConfiguration, type BrokerConfiguration, type BrokerSettings } from '../src/index.ts';
-import { diskLimitsOf } from '../src/internal.ts';
+import { readBrokerConfiguration, type BrokerSettings } from '../src/index.ts';
+import type { BrokerConfiguration } from '../src/broker-configuration.ts';
+import { diskLimitsOf } from '../src/broker/disk-limits.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 

@@ -4,13 +4,8 @@ import { join } from 'node:path';
 import test from 'ava';
 import { scratchFolder } from '@ledgermq/harness';
 import { readSecretFile } from '../src/file-source.ts';
-import {
-  addressesIn,
-  describeFault,
-  readBrokerConfiguration,
-  readNamesrvSettings,
-  type BrokerConfiguration,
-} from '../src/index.ts';
+import { addressesIn, describeFault, readBrokerConfiguration, readNamesrvSettings } from '../src/index.ts';
+import type { BrokerConfiguration } from '../src/broker-configuration.ts';
 
 const machine = { hostName: 'machine-1', address: '10.0.0.1', homeDir: '/home/mq' };
 const SECRET = 'correct-horse-battery';

@@ -1,11 +1,11 @@
 import test from 'ava';
 import {
   describeFault,
+  gatewayTls,
   printableSettings,
   readBrokerConfiguration,
   readNamesrvSettings,
 } from '../src/index.ts';
-import { gatewayTls } from '../src/internal.ts';
 
 const FILES = ['tls.server.certPath=s.pem', 'tls.server.keyPath=s.key'];
 const TLS = { mode: 'enforcing', cert: 's.pem', key: 's.key', ca: null, clientAuth: 'none' } as const;

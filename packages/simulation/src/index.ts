@@ -1,10 +1,1 @@
-export { runSeed } from './scenarios/elected.ts';
-export type { RunOptions, RunResult } from './run/run-result.ts';
-export { drawParameters } from './seed/parameter-drawing.ts';
-export type { RunParameters } from './seed/parameters.ts';
-export type { Violation } from './record/violation.ts';
-export type { TimelineEvent } from './record/timeline-event.ts';
-export type { Fault, FaultStep } from './faults/fault.ts';
-export type { MessageFaultRates } from './machines/message-faults.ts';
-export type { HistoryRecord as HistoryEvent, RecordType as HistoryType } from '@ledgermq/checker';
 export { SeededRandom } from './seed/seeded-random.ts';

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { rot } from '../src/faults/file-damage.ts';
-import { drawParameters, SeededRandom } from '../src/index.ts';
+import { SeededRandom } from '../src/index.ts';
+import { drawParameters } from '../src/seed/parameter-drawing.ts';
 import { converged } from '../src/world/convergence.ts';
 import { scrub } from '../src/world/scrub.ts';
 import { SimWorld } from '../src/world/sim-world.ts';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test from 'ava';
-import { runSeed } from '../src/index.ts';
+import { runSeed } from '../src/scenarios/elected.ts';
 import { runSeed as runLasting } from '../src/scenarios/lasting.ts';
 
 const OPTIONS = { virtualMs: 12_000, parameters: { liveness: null } };

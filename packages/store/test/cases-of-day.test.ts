@@ -1,5 +1,5 @@
 import test from 'ava';
-import { casesOfDay } from '../testing/index.ts';
+import { casesOfDay } from '../testing/cases-of-day.ts';
 
 const CASES = ['a', 'b', 'c', 'd', 'e'];
 

@@ -1,5 +1,5 @@
 import { dirname, join, normalize } from 'node:path/posix';
-import { system } from '@ledgermq/platform/internal';
+import { system } from '@ledgermq/platform';
 import { diskError } from './disk-error.ts';
 import {
   DiskFaults,

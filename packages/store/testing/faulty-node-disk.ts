@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { dirname, join, relative } from 'node:path/posix';
-import { system } from '@ledgermq/platform/internal';
+import { system } from '@ledgermq/platform';
 import { diskError } from './disk-error.ts';
 import type { Disk, DiskLock } from '../src/disk/disk.ts';
 import { FaultyDisk, type FaultyDiskOptions } from './faulty-disk.ts';

@@ -1,11 +1,9 @@
 // In-memory disks and key-value stores, and disks with fault injection, for tests and simulation.
-export type { CrashMode, CrashRandom } from './unsynced-changes.ts';
-export type { DiskDelay, DiskFault, DiskOperation, DiskSleep, ReadCost, SyncCost } from './disk-faults.ts';
-export type { FaultyDiskOptions } from './faulty-disk.ts';
-export type { FaultyNodeDiskOptions } from './faulty-node-disk.ts';
+export { testDay } from './cases-of-day.ts';
+export type { DiskSleep, ReadCost, SyncCost } from './disk-faults.ts';
 export { FaultyNodeDisk } from './faulty-node-disk.ts';
 export { MemoryDisk } from './memory-disk.ts';
 export { MemoryLevel } from './memory-level.ts';
 export { memoryParts, type MemoryParts } from './memory-parts.ts';
-export { casesOfDay, testDay } from './cases-of-day.ts';
 export { scratchFolder } from './scratch-folder.ts';
+export type { CrashMode, CrashRandom } from './unsynced-changes.ts';

@@ -1,6 +1,5 @@
 import type { Administration } from '@ledgermq/client/internal';
-import { encodeConsumeStatsHeader, RequestCode } from '@ledgermq/protocol';
-import { decodeGroupQueues } from '@ledgermq/protocol/internal';
+import { decodeGroupQueues, encodeConsumeStatsHeader, RequestCode } from '@ledgermq/protocol';
 
 /**
  * The number of messages that a consumer group has not consumed, for each topic with some. That includes the topics to which its members

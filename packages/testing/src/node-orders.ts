@@ -1,11 +1,5 @@
 import type { ServerProcess } from '@ledgermq/cluster';
-import type {
-  GroupAgenda,
-  TestAnswer,
-  TestOrder,
-  TestSubscription,
-  TimeSkip,
-} from '@ledgermq/protocol/internal';
+import type { GroupAgenda, TestAnswer, TestOrder, TestSubscription, TimeSkip } from '@ledgermq/protocol';
 import { delay, monotonic } from './real-time.ts';
 
 const ANSWER_MS_MAX = 30_000;

@@ -4,11 +4,11 @@ import {
   MASTER_ID,
   RequestCode,
   ResponseCode,
+  splitHostPort,
   SystemTopic,
 } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, nodeNet, type TlsOptions } from '@ledgermq/protocol/net';
-import { splitHostPort } from '@ledgermq/protocol/internal';
-import { ClientTls } from '@ledgermq/protocol/internal/tls';
+import { ClientTls } from '@ledgermq/protocol/tls';
 
 const TIMEOUT_MS = 5000;
 const HANDLERS = { onFrames(): void {}, onClose(): void {} };

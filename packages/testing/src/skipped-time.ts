@@ -1,4 +1,4 @@
-import type { ClientWork, GroupAgenda, TimeSkip } from '@ledgermq/protocol/internal';
+import type { ClientWork, GroupAgenda, TimeSkip } from '@ledgermq/protocol';
 import type { NodeOrders } from './node-orders.ts';
 import { delay, monotonic } from './real-time.ts';
 

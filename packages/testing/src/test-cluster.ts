@@ -2,9 +2,16 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Administration, Cluster, portsWithTls, requireNames, type Names } from '@ledgermq/client/internal';
-import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from '@ledgermq/cluster';
-import type { CertificateFiles, LocalTls, ServerProcess } from '@ledgermq/cluster';
-import type { Credentials } from '@ledgermq/protocol/internal';
+import {
+  fetchClusterStatus,
+  findLeader,
+  layoutOnFreePorts,
+  LocalCluster,
+  type CertificateFiles,
+  type LocalTls,
+  type ServerProcess,
+} from '@ledgermq/cluster';
+import type { Credentials } from '@ledgermq/protocol';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 import { Cleaner } from './cleaner.ts';
 import { lagByTopic } from './group-lag.ts';

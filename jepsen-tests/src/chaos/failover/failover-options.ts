@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { CANNOT_PAUSE, system } from '@ledgermq/platform/internal';
+import { CANNOT_PAUSE, system } from '@ledgermq/platform';
 import { LEDGERMQ } from '../clients/ledgermq-library.ts';
 import { OFFICIAL_CLIENTS } from '../clients/official-clients.ts';
 import { LOSSES, type Loss } from './failover-run.ts';

@@ -1,5 +1,5 @@
 import type { ClusterLayout } from '@ledgermq/cluster';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { splitHostPort } from '@ledgermq/protocol';
 import { setTimeout as delay } from 'node:timers/promises';
 import { execute, type NetworkNamespaces } from './network-namespaces.ts';
 import type { LinkEffect } from './link.ts';

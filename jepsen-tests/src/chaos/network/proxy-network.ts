@@ -1,6 +1,6 @@
 import { namesrvName, type ClusterLayout } from '@ledgermq/cluster';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { joinHostPort, system } from '@ledgermq/platform/internal';
+import { joinHostPort, system } from '@ledgermq/platform';
 import { freePorts } from '@ledgermq/protocol/net';
 import { Link, type ActiveEffect, type LinkEffect } from './link.ts';
 import { CLIENTS, type LinkFilter, type Network, type NetworkFault } from './network.ts';

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { CANNOT_PAUSE } from '@ledgermq/platform/internal';
+import { CANNOT_PAUSE } from '@ledgermq/platform';
 import type { ClientProgram } from '../../interop/client-program.ts';
 import { kindsOf } from '../faults/fault-kinds.ts';
 import { scheduleFaults, type ScheduledFault } from '../faults/fault-schedule.ts';

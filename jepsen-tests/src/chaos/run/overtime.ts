@@ -1,10 +1,10 @@
 import {
   HistoryCollector,
+  throughputCase,
   type HistoryRecord,
   type HistoryRecorder,
   type RunDescription,
 } from '@ledgermq/checker';
-import { throughputCase } from '@ledgermq/checker/internal';
 
 const OVERTIME_MS_MAX = 600_000;
 const LOOK_MS = 3_000;

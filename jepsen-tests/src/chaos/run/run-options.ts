@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { GROUP_MODES, type GroupMode } from '@ledgermq/cluster';
-import { CANNOT_PAUSE, system } from '@ledgermq/platform/internal';
+import { CANNOT_PAUSE, system } from '@ledgermq/platform';
 import { OFFICIAL_CLIENTS } from '../clients/official-clients.ts';
 import {
   COMBINATIONS,

@@ -1,7 +1,13 @@
 import { MQError } from '@ledgermq/client';
 import { Administration, Cluster, receiveFrom, settleAt, type LeasedTopic } from '@ledgermq/client/internal';
-import { encodeSendHeaderV2, plainTopic, RequestCode, TopicPerm } from '@ledgermq/protocol';
-import type { ReceivedMessage, Settlement } from '@ledgermq/protocol/internal';
+import {
+  encodeSendHeaderV2,
+  plainTopic,
+  RequestCode,
+  TopicPerm,
+  type ReceivedMessage,
+  type Settlement,
+} from '@ledgermq/protocol';
 import { setTimeout as delay } from 'node:timers/promises';
 import { settle } from './recorded-send.ts';
 import type { WorkloadPorts } from './workload.ts';

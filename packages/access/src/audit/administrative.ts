@@ -1,4 +1,4 @@
-import type { NeededAction, Needs } from '@ledgermq/protocol/internal';
+import type { NeededAction, Needs } from '@ledgermq/protocol';
 
 const CHANGING: ReadonlySet<NeededAction> = new Set(['Create', 'Update', 'Delete']);
 

@@ -1,4 +1,4 @@
-import type { AuditedChange, NodeChanges } from '@ledgermq/protocol/internal';
+import type { AuditedChange, NodeChanges } from '@ledgermq/protocol';
 
 export type KeptChanges = Omit<NodeChanges, 'nodeId'>;
 

@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 
 /** The properties of a resource, without secrets; null if it does not exist. It must not change after it was read. */
 export type State = object | null;

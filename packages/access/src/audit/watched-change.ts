@@ -1,5 +1,4 @@
-import { ProtocolError, ResponseCode } from '@ledgermq/protocol';
-import { isUnknownOutcome } from '@ledgermq/protocol/internal';
+import { isUnknownOutcome, ProtocolError, ResponseCode } from '@ledgermq/protocol';
 import type { Change } from './audit-log.ts';
 import type { State } from './state.ts';
 

@@ -1,5 +1,10 @@
-import { RETRY_TOPIC_PREFIX, SystemTopic } from '@ledgermq/protocol';
-import { TOOLS_GROUP, type NamedResources, type Need } from '@ledgermq/protocol/internal';
+import {
+  RETRY_TOPIC_PREFIX,
+  SystemTopic,
+  TOOLS_GROUP,
+  type NamedResources,
+  type Need,
+} from '@ledgermq/protocol';
 import { Action, type Actions } from '../policy/action.ts';
 import type { Resource } from '../policy/resource.ts';
 

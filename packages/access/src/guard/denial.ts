@@ -1,5 +1,4 @@
-import { ResponseCode, type ResponseParts } from '@ledgermq/protocol';
-import { encodeAccessRefusal } from '@ledgermq/protocol/internal';
+import { encodeAccessRefusal, ResponseCode, type ResponseParts } from '@ledgermq/protocol';
 
 /**
  * - `not-ready`: the server does not know its users yet.

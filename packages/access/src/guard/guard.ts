@@ -1,4 +1,4 @@
-import { SigningKey, type Claim, type Needs } from '@ledgermq/protocol/internal';
+import { SigningKey, type Claim, type Needs } from '@ledgermq/protocol';
 import type { UserDirectory } from '../directory/user-directory.ts';
 import { actionNames } from '../policy/action.ts';
 import { decide } from '../policy/decide.ts';

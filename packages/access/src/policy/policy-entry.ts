@@ -1,4 +1,4 @@
-import type { PolicyEntryInfo } from '@ledgermq/protocol/internal';
+import type { PolicyEntryInfo } from '@ledgermq/protocol';
 import { AccessError } from '../errors.ts';
 import { actionNames, parseActions, type Actions } from './action.ts';
 import { keyword } from './keyword.ts';

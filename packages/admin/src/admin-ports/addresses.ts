@@ -1,4 +1,4 @@
-import { isHostPort, normalHostPort } from '@ledgermq/protocol/internal';
+import { isHostPort, normalHostPort } from '@ledgermq/protocol';
 import { UsageError } from '../errors.ts';
 
 /** "host:port;host:port". @throws UsageError if an address has no port. */

@@ -5,10 +5,9 @@ import {
   type NodeStatus,
   type ReplicaStatus,
 } from '@ledgermq/cluster';
-import type { Clock } from '@ledgermq/platform';
+import { poll, type Clock } from '@ledgermq/platform';
 import { nodeNet } from '@ledgermq/protocol/net';
-import { poll } from '@ledgermq/platform/internal';
-import { decodeClusterView, type ClusterView, type TaskLockAnswer } from '@ledgermq/protocol/internal';
+import { decodeClusterView, type ClusterView, type TaskLockAnswer } from '@ledgermq/protocol';
 import type { IncomingHttpHeaders } from 'node:http';
 import { json, text } from 'node:stream/consumers';
 import { CommandError, ForbiddenError, IncompleteError, UsageError } from '../errors.ts';

@@ -1,5 +1,4 @@
-import { isLoopback } from '@ledgermq/protocol';
-import { splitHostPort, type Credentials } from '@ledgermq/protocol/internal';
+import { isLoopback, splitHostPort, type Credentials } from '@ledgermq/protocol';
 
 export interface Proofs {
   readonly token: string | undefined;

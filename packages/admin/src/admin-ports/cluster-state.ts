@@ -1,5 +1,5 @@
 import type { NodeStatus } from '@ledgermq/cluster';
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import { HANDOVER_MS_MAX, type AdminPorts, type ReportedView } from './admin-ports.ts';
 import { refusalOf } from './refusals.ts';

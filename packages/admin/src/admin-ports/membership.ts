@@ -1,6 +1,6 @@
 import type { ReplicaStatus } from '@ledgermq/cluster';
-import { countText } from '@ledgermq/platform/internal';
-import { copyFaultOf, isStalled } from '@ledgermq/protocol/internal';
+import { countText } from '@ledgermq/platform';
+import { copyFaultOf, isStalled } from '@ledgermq/protocol';
 import { CommandError, IncompleteError } from '../errors.ts';
 import type { AdminPorts, NodeReplica } from './admin-ports.ts';
 import { refusalOf } from './refusals.ts';

@@ -1,7 +1,7 @@
 import type { Cluster } from '@ledgermq/client/internal';
 import { adminRequest } from '@ledgermq/cluster';
-import { splitHostPort } from '@ledgermq/protocol/internal';
-import { ClientTls } from '@ledgermq/protocol/internal/tls';
+import { splitHostPort } from '@ledgermq/protocol';
+import { ClientTls } from '@ledgermq/protocol/tls';
 import { once } from 'node:events';
 import { json } from 'node:stream/consumers';
 import { connect } from 'node:tls';

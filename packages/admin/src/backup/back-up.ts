@@ -11,9 +11,11 @@ import {
   withCluster,
   withInventory,
   withRetired,
-} from '@ledgermq/broker/internal';
-import type { BackupKind, GroupBackupPlan, Manifest } from '@ledgermq/broker/internal';
-import { bytesText, countOf } from '@ledgermq/platform/internal';
+  type BackupKind,
+  type GroupBackupPlan,
+  type Manifest,
+} from '@ledgermq/broker';
+import { bytesText, countOf } from '@ledgermq/platform';
 import type { AdminPorts } from '../admin-ports/admin-ports.ts';
 import { CommandError, IncompleteError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';

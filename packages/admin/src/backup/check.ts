@@ -7,7 +7,7 @@ import {
   inventoryWarnings,
   lastCompleteTime,
   verifyBackup,
-} from '@ledgermq/broker/internal';
+} from '@ledgermq/broker';
 import type { BackupMachine } from './machine.ts';
 
 export interface BackupCheck {

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { BACKUP_HOLD_MS } from '@ledgermq/broker/internal';
+import { BACKUP_HOLD_MS } from '@ledgermq/broker';
 import type { AdminPorts } from '../admin-ports/admin-ports.ts';
 import type { HeldLock, Lock } from '../task/execute.ts';
 

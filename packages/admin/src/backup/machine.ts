@@ -1,4 +1,4 @@
-import type { RestorePorts } from '@ledgermq/broker/internal';
+import type { RestorePorts } from '@ledgermq/broker';
 import type { Clock } from '@ledgermq/platform';
 import type { Lock } from '../task/execute.ts';
 

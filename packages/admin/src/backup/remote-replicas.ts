@@ -1,6 +1,12 @@
 import { json } from 'node:stream/consumers';
-import { BackupError, clusterPoints, hasReached, pointOf } from '@ledgermq/broker/internal';
-import type { NodeOffer, RemoteReplica } from '@ledgermq/broker/internal';
+import {
+  BackupError,
+  clusterPoints,
+  hasReached,
+  pointOf,
+  type NodeOffer,
+  type RemoteReplica,
+} from '@ledgermq/broker';
 import type { AdminPorts, AdminResponse } from '../admin-ports/admin-ports.ts';
 import { CommandError } from '../errors.ts';
 

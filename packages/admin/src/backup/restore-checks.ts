@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
-import type { BrokerConfig } from '@ledgermq/broker';
-import { addressesOf, type Manifest } from '@ledgermq/broker/internal';
-import { bytesText } from '@ledgermq/platform/internal';
+import { addressesOf, type BrokerConfig, type Manifest } from '@ledgermq/broker';
+import { bytesText } from '@ledgermq/platform';
 import { CommandError } from '../errors.ts';
 import type { BackupMachine } from './machine.ts';
 

@@ -1,14 +1,16 @@
-import { unreadableUsers, type CredentialKeys } from '@ledgermq/access/internal';
-import type { BrokerConfig } from '@ledgermq/broker';
+import { unreadableUsers, type CredentialKeys } from '@ledgermq/access';
 import {
   BackupDirectory,
   inventoryWarnings,
   planRestore,
   requirePlainNames,
   RestoreTarget,
-} from '@ledgermq/broker/internal';
-import type { GroupRestore, RestoredReplica, RestorePlan } from '@ledgermq/broker/internal';
-import { bytesText, countOf } from '@ledgermq/platform/internal';
+  type BrokerConfig,
+  type GroupRestore,
+  type RestoredReplica,
+  type RestorePlan,
+} from '@ledgermq/broker';
+import { bytesText, countOf } from '@ledgermq/platform';
 import type { Change } from '../task/execute.ts';
 import type { Step, Task } from '../task/task.ts';
 import { directoryLock, type BackupMachine } from './machine.ts';

@@ -1,7 +1,6 @@
 import { asError } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
-import { MASTER_ID, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import type { BrokerGroupView } from '@ledgermq/protocol/internal';
+import { listed } from '@ledgermq/platform';
+import { MASTER_ID, RequestCode, ResponseCode, type BrokerGroupView } from '@ledgermq/protocol';
 import { changeCluster } from '../admin-ports/cluster-state.ts';
 import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';

@@ -1,5 +1,5 @@
 import { mapConcurrently } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import { TopicPerm } from '@ledgermq/protocol';
 import { usablePerm } from '../survey/topic-places.ts';
 import { dependsOn, groupToCopy, topicToCopy } from './plans.ts';

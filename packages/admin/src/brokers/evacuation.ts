@@ -4,16 +4,17 @@ import {
   type LetterReaders,
   type QueueRange,
 } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import {
   DLQ_TOPIC_PREFIX,
   isRetryTopic,
   isSystemGroup,
+  leavesFor,
+  MOVED_MAX,
   RETRY_TOPIC_PREFIX,
   TopicPerm,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { leavesFor, MOVED_MAX } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import type { Progress } from '../task/task.ts';
 import { usablePerm } from '../survey/topic-places.ts';

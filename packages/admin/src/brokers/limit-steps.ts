@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
-import { countOf, listed, sleep, within } from '@ledgermq/platform/internal';
-import { retryTopicOf } from '@ledgermq/protocol';
-import { encodeLimits, LIMITS_PREFIX, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
+import { countOf, listed, sleep, within } from '@ledgermq/platform';
+import { encodeLimits, LIMITS_PREFIX, retryTopicOf, shareOf, type DividedLimits } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { Progress, Step } from '../task/task.ts';
 import {

@@ -2,11 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { withoutFixedAttributes, type GroupOnBroker, type TopicOnBroker } from '@ledgermq/client/internal';
 import {
   defaultSubscriptionGroup,
+  joinHostPort,
+  RESERVE_TIME,
   TopicPerm,
+  type ClusterView,
   type SubscriptionGroupConfig,
   type TopicConfig,
 } from '@ledgermq/protocol';
-import { joinHostPort, RESERVE_TIME, type ClusterView } from '@ledgermq/protocol/internal';
 import { changeableSettings, parseHostPort } from '@ledgermq/settings';
 import { CommandError, UsageError } from '../errors.ts';
 import { DRAINING, isDraining, isSingle, usablePerm } from '../survey/topic-places.ts';

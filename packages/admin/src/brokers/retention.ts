@@ -1,6 +1,6 @@
 import type { Administration } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
-import { reservedHours, reserveTimeMs } from '@ledgermq/protocol/internal';
+import { countOf } from '@ledgermq/platform';
+import { reservedHours, reserveTimeMs } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
 import type { Step, Task } from '../task/task.ts';

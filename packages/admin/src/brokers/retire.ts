@@ -1,7 +1,12 @@
 import { ledgermq, operand, type TopicOnBroker } from '@ledgermq/client/internal';
-import { countOf, countText, listed, shellWord, sleep } from '@ledgermq/platform/internal';
-import { isRetryTopic, isSystemTopic } from '@ledgermq/protocol';
-import { deduplicationWindowMs, type ClusterView, type RetirementStatus } from '@ledgermq/protocol/internal';
+import { countOf, countText, listed, shellWord, sleep } from '@ledgermq/platform';
+import {
+  deduplicationWindowMs,
+  isRetryTopic,
+  isSystemTopic,
+  type ClusterView,
+  type RetirementStatus,
+} from '@ledgermq/protocol';
 import { changeCluster } from '../admin-ports/cluster-state.ts';
 import { CommandError, IncompleteError } from '../errors.ts';
 import type { PausableLock } from '../locks/pausable-lock.ts';

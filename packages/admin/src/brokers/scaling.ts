@@ -1,6 +1,6 @@
-import { durationArgument, sleep } from '@ledgermq/platform/internal';
+import { durationArgument, sleep } from '@ledgermq/platform';
 import type { Administration } from '@ledgermq/client/internal';
-import type { BrokerGroupView, ClusterView } from '@ledgermq/protocol/internal';
+import type { BrokerGroupView, ClusterView } from '@ledgermq/protocol';
 import type { AdminPorts } from '../admin-ports/admin-ports.ts';
 import { changeCluster, readClusterState } from '../admin-ports/cluster-state.ts';
 import { CommandError, IncompleteError } from '../errors.ts';

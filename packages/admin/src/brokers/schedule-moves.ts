@@ -1,5 +1,5 @@
 import { mapConcurrently, type ScheduleOnBroker } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { TopicPerm } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { Progress } from '../task/task.ts';

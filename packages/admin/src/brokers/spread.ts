@@ -1,7 +1,6 @@
 import { mapConcurrently, NotFoundError, type TopicOnBroker } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
-import { TopicPerm, type TopicConfig } from '@ledgermq/protocol';
-import { hasPriorities } from '@ledgermq/protocol/internal';
+import { countOf, listed } from '@ledgermq/platform';
+import { hasPriorities, TopicPerm, type TopicConfig } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import { keepKeyOrder, type KeyOrder } from '../key-order/keep-order.ts';
 import type { Step, Task } from '../task/task.ts';

@@ -9,7 +9,7 @@ import {
   type QueueRange,
   type StoredMessage,
 } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { dlqTopicOf } from '@ledgermq/protocol';
 import { topicLock } from '../locks/locks.ts';
 import type { DescribedTask } from '../task/described-task.ts';

@@ -1,5 +1,5 @@
 import { validOriginOf, type StoredMessage } from '@ledgermq/client/internal';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 
 const NAMED_MAX = 100;
 

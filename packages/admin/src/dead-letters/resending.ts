@@ -10,7 +10,7 @@ import {
   type ResendResult,
   type StoredMessage,
 } from '@ledgermq/client/internal';
-import { countOf, countText } from '@ledgermq/platform/internal';
+import { countOf, countText } from '@ledgermq/platform';
 import { dlqTopicOf } from '@ledgermq/protocol';
 import { IncompleteError } from '../errors.ts';
 import type { DescribedTask } from '../task/described-task.ts';

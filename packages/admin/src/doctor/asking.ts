@@ -1,6 +1,5 @@
 import { AccessDeniedException, isUnknownRequest, problemOf } from '@ledgermq/client/internal';
-import type { Clock } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline, type Clock } from '@ledgermq/platform';
 import type { Check, Unchecked } from './finding.ts';
 
 /** Asks questions until a deadline, and records those without an answer. */

@@ -1,5 +1,5 @@
 import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
-import { countOf, durationText, listed } from '@ledgermq/platform/internal';
+import { countOf, durationText, listed } from '@ledgermq/platform';
 import { type Finding } from './finding.ts';
 
 /** The `problem` of a replica whose node is opening it. */

@@ -1,4 +1,4 @@
-import type { Capacity } from '@ledgermq/protocol/internal';
+import type { Capacity } from '@ledgermq/protocol';
 import type { ClusterFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,6 +1,6 @@
 import { ledgermq, operand, type BrokerState, type GroupLetters } from '@ledgermq/client/internal';
-import { countOf, roughly } from '@ledgermq/platform/internal';
-import { missedInQueues } from '@ledgermq/protocol/internal';
+import { countOf, roughly } from '@ledgermq/platform';
+import { missedInQueues } from '@ledgermq/protocol';
 import {
   blocksKeys,
   hasConsumers,

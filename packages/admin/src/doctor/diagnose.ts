@@ -1,5 +1,5 @@
 import { ledgermq } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import { checkAvailability } from './availability.ts';
 import { checkCapacity } from './capacity.ts';
 import { checkDeadLetters, checkDelivery, checkGroup, withoutConsumers } from './consumers.ts';

@@ -5,7 +5,7 @@ import type {
   TopicOnBroker,
   TransactionSummary,
 } from '@ledgermq/client/internal';
-import type { Capacity, MissingTopic, NodeReport } from '@ledgermq/protocol/internal';
+import type { Capacity, MissingTopic, NodeReport } from '@ledgermq/protocol';
 import type { LimitedTopic } from '../survey/limit-parts.ts';
 import type { KnownCluster } from '../survey/cluster-survey.ts';
 import type { GroupActivity } from '../survey/group-activity.ts';

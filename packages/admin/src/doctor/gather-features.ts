@@ -1,5 +1,5 @@
 import { brokersOf, type Administration, type BrokerState } from '@ledgermq/client/internal';
-import { deduplicationWindowMs, hasPriorities, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import { deduplicationWindowMs, hasPriorities, staysInOneBrokerGroup } from '@ledgermq/protocol';
 import { limitedTopics } from '../survey/limit-parts.ts';
 import type { Asking } from './asking.ts';
 import type { FeatureFacts } from './facts.ts';

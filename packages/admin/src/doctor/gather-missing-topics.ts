@@ -1,7 +1,6 @@
 import { refusalBy, type Administration } from '@ledgermq/client/internal';
 import { nearestName } from '@ledgermq/platform';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { decodeMissingTopics, type MissingTopic } from '@ledgermq/protocol/internal';
+import { decodeMissingTopics, RequestCode, ResponseCode, type MissingTopic } from '@ledgermq/protocol';
 import type { Asking } from './asking.ts';
 import type { BrokerFacts, MissingTopicFacts, NameServerFacts } from './facts.ts';
 

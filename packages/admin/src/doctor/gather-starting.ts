@@ -4,8 +4,7 @@ import {
   type Cluster,
   type ReplicaState,
 } from '@ledgermq/client/internal';
-import { decodeKvTable, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { BRIEF, decodeNodeReport } from '@ledgermq/protocol/internal';
+import { BRIEF, decodeKvTable, decodeNodeReport, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { Asking } from './asking.ts';
 import { isConnected, NOT_READY, PORT_CLOSED, SETTLING_MS, STARTING } from './availability.ts';
 import type { Probes } from './facts.ts';

@@ -10,13 +10,15 @@ import {
   type Cluster,
 } from '@ledgermq/client/internal';
 import {
+  CAPACITIES,
+  decodeCapacities,
   decodeClusterInfo,
+  decodeNodeReport,
   MASTER_ID,
   RequestCode,
   ResponseCode,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { CAPACITIES, decodeCapacities, decodeNodeReport } from '@ledgermq/protocol/internal';
 import { knownCluster, unregisteredBrokers, type KnownCluster } from '../survey/cluster-survey.ts';
 import type { GroupSummary } from '../survey/group-summaries.ts';
 import { Asking } from './asking.ts';

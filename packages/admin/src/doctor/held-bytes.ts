@@ -1,6 +1,5 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
-import { RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
-import type { Holding } from '@ledgermq/protocol/internal';
+import { RETRY_TOPIC_PREFIX, type Holding } from '@ledgermq/protocol';
 import type { BrokerFacts } from './facts.ts';
 import { type Finding } from './finding.ts';
 

@@ -1,6 +1,6 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
-import { encodeLimits, MOVING_TO } from '@ledgermq/protocol/internal';
+import { listed } from '@ledgermq/platform';
+import { encodeLimits, MOVING_TO } from '@ledgermq/protocol';
 import { hasLeftShare, hasShare, holdersOf, partsOf } from '../survey/limit-parts.ts';
 import type { FeatureFacts } from './facts.ts';
 import type { Finding } from './finding.ts';

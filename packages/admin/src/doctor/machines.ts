@@ -1,5 +1,5 @@
 import { ledgermq } from '@ledgermq/client/internal';
-import { bytesText, listed, roughly } from '@ledgermq/platform/internal';
+import { bytesText, listed, roughly } from '@ledgermq/platform';
 import { isCompared } from './compared-settings.ts';
 import type { BrokerFacts, MemberReport } from './facts.ts';
 import type { Finding } from './finding.ts';

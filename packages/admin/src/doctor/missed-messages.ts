@@ -1,6 +1,6 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
-import { countOf, roughly } from '@ledgermq/platform/internal';
-import type { MissedInTopic } from '@ledgermq/protocol/internal';
+import { countOf, roughly } from '@ledgermq/platform';
+import type { MissedInTopic } from '@ledgermq/protocol';
 import type { Finding } from './finding.ts';
 
 /** What one consumer group has missed. */

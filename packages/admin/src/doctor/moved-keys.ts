@@ -1,6 +1,6 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
-import { countOf, listed, roughly } from '@ledgermq/platform/internal';
-import type { KeyWait } from '@ledgermq/protocol/internal';
+import { countOf, listed, roughly } from '@ledgermq/platform';
+import type { KeyWait } from '@ledgermq/protocol';
 import type { BrokerFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

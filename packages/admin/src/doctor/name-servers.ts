@@ -1,4 +1,4 @@
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import { isSettling, LOOK_AGAIN } from './availability.ts';
 import { isLocal } from './placement.ts';
 import type { ClusterFacts } from './facts.ts';

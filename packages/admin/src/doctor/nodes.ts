@@ -1,5 +1,5 @@
 import { ledgermq } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import type { KnownCluster } from '../survey/cluster-survey.ts';
 import type { AdminPortFacts, ClusterFacts } from './facts.ts';
 import { type Finding } from './finding.ts';

@@ -1,4 +1,4 @@
-import { countOf, durationText } from '@ledgermq/platform/internal';
+import { countOf, durationText } from '@ledgermq/platform';
 import type { BrokerFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,7 +1,6 @@
 import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
-import { isLoopback } from '@ledgermq/protocol';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { countOf, listed } from '@ledgermq/platform';
+import { isLoopback, splitHostPort } from '@ledgermq/protocol';
 import { hasFixedMaster } from './availability.ts';
 import { type Finding } from './finding.ts';
 

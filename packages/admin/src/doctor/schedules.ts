@@ -1,5 +1,5 @@
 import { ledgermq, operand, type ScheduleOnBroker } from '@ledgermq/client/internal';
-import { listed, roughly } from '@ledgermq/platform/internal';
+import { listed, roughly } from '@ledgermq/platform';
 import type { BrokerFacts, FeatureFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,7 +1,6 @@
 import { ledgermq } from '@ledgermq/client/internal';
-import { roughly } from '@ledgermq/platform/internal';
-import { isLoopback } from '@ledgermq/protocol';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { roughly } from '@ledgermq/platform';
+import { isLoopback, splitHostPort } from '@ledgermq/protocol';
 import type { BrokerFacts, ClusterFacts, MemberReport } from './facts.ts';
 import { type Finding } from './finding.ts';
 

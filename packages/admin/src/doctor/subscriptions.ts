@@ -1,5 +1,5 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
-import { editDistance, roughly } from '@ledgermq/platform/internal';
+import { editDistance, roughly } from '@ledgermq/platform';
 import type { BrokerFacts, MissingTopicFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

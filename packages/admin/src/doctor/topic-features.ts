@@ -1,11 +1,11 @@
 import { ledgermq, operand, type TopicOnBroker } from '@ledgermq/client/internal';
-import { countOf, countText, durationText, listed } from '@ledgermq/platform/internal';
-import { TopicPerm } from '@ledgermq/protocol';
+import { countOf, countText, durationText, listed } from '@ledgermq/platform';
 import {
   deduplicationWindowMs,
   deduplicationWindowValue,
   priorityLevelsOf,
-} from '@ledgermq/protocol/internal';
+  TopicPerm,
+} from '@ledgermq/protocol';
 import { isSingle, usablePerm } from '../survey/topic-places.ts';
 import type { BrokerFacts, TopicFacts } from './facts.ts';
 import type { Finding } from './finding.ts';

@@ -1,5 +1,5 @@
 import { ledgermq, type TransactionSummary } from '@ledgermq/client/internal';
-import { countOf, roughly } from '@ledgermq/platform/internal';
+import { countOf, roughly } from '@ledgermq/platform';
 import { type Finding } from './finding.ts';
 
 /** By default, the producer has been asked ten times by then. */

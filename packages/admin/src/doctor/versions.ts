@@ -1,5 +1,5 @@
 import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import { type Finding } from './finding.ts';
 
 export function checkVersions({ brokerName, clusterVersion, replicas }: BrokerState): Finding[] {

@@ -6,7 +6,7 @@ import {
   type Brokers,
   type BrokerSelection,
 } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { dlqTopicOf, retryTopicOf } from '@ledgermq/protocol';
 import { deletionOfAll } from '../dead-letters/deletion.ts';
 import { topicLock } from '../locks/locks.ts';

@@ -4,7 +4,7 @@ import {
   type Administration,
   type BrokerSelection,
 } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { RequestCode } from '@ledgermq/protocol';
 import { UsageError } from '../errors.ts';
 import { groupActivity, type GroupActivity } from '../survey/group-activity.ts';

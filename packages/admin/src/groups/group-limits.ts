@@ -4,7 +4,7 @@ import {
   type GroupOnBroker,
   type LimitsDivision,
 } from '@ledgermq/client/internal';
-import { durationArgument, listed } from '@ledgermq/platform/internal';
+import { durationArgument, listed } from '@ledgermq/platform';
 import {
   allLimitsOf,
   GROUP_OPTIONS,
@@ -13,7 +13,7 @@ import {
   toFields,
   type GroupLimits,
   type OptionFields,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 
 /** At most `count` deliveries in any period. */
 export interface Rate {

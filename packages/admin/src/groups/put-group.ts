@@ -12,17 +12,18 @@ import {
   type GroupChanges,
   type GroupOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
-import { defaultSubscriptionGroup, type SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { countOf, listed } from '@ledgermq/platform';
 import {
   changedOptions,
+  defaultSubscriptionGroup,
   givenOptions,
   GROUP_OPTIONS,
   optionFaults,
   optionLabel,
   optionPhrase,
   poppedTopics,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { isDeepStrictEqual } from 'node:util';
 import { CommandError } from '../errors.ts';
 import { consumedTopics } from '../survey/group-activity.ts';

@@ -10,7 +10,7 @@ import {
   type Reset,
   type ResetTotals,
 } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import { CommandError } from '../errors.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { onBrokers, reachOfTopic } from '../task/on-brokers.ts';

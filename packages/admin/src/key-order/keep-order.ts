@@ -8,8 +8,8 @@ import {
   type Administration,
   type Cluster,
 } from '@ledgermq/client/internal';
-import { listed, poll } from '@ledgermq/platform/internal';
-import type { KeyGuardStatus } from '@ledgermq/protocol/internal';
+import { listed, poll } from '@ledgermq/platform';
+import type { KeyGuardStatus } from '@ledgermq/protocol';
 import { IncompleteError } from '../errors.ts';
 import type { Progress, Step } from '../task/task.ts';
 

@@ -4,8 +4,8 @@ import {
   type Cluster,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { listed, sleep } from '@ledgermq/platform/internal';
-import { routedWriteQueues } from '@ledgermq/protocol/internal';
+import { listed, sleep } from '@ledgermq/platform';
+import { routedWriteQueues } from '@ledgermq/protocol';
 import { CommandError, UnconsumedError } from '../errors.ts';
 import type { Step } from '../task/task.ts';
 import { keepKeyOrder } from './keep-order.ts';

@@ -1,6 +1,5 @@
 import { refusalBy, type Cluster } from '@ledgermq/client/internal';
-import { encodeLockQueues, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import type { TaskLockAnswer } from '@ledgermq/protocol/internal';
+import { encodeLockQueues, RequestCode, ResponseCode, type TaskLockAnswer } from '@ledgermq/protocol';
 import type { AdminPorts } from '../admin-ports/admin-ports.ts';
 import type { Lock } from '../task/execute.ts';
 import { RenewedLock, type LockServer } from './renewed-lock.ts';

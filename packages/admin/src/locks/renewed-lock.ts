@@ -1,6 +1,6 @@
 import type { Cluster } from '@ledgermq/client/internal';
-import { sleep } from '@ledgermq/platform/internal';
-import { TASK_LOCK_MS, type TaskLockAnswer } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { TASK_LOCK_MS, type TaskLockAnswer } from '@ledgermq/protocol';
 import { RepeatingTimer } from '@ledgermq/protocol/net';
 import { BusyError, IncompleteError } from '../errors.ts';
 import type { HeldLock } from '../task/execute.ts';

@@ -6,8 +6,7 @@ import {
   type Administration,
   type StoredMessage,
 } from '@ledgermq/client/internal';
-import { MessageProperty, ResponseCode, SystemTopic } from '@ledgermq/protocol';
-import type { CopyWait } from '@ledgermq/protocol/internal';
+import { MessageProperty, ResponseCode, SystemTopic, type CopyWait } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 

@@ -1,5 +1,5 @@
 import type { StoredMessage } from '@ledgermq/client/internal';
-import { JobProperty, priorityIn } from '@ledgermq/protocol/internal';
+import { JobProperty, priorityIn } from '@ledgermq/protocol';
 
 /** What the properties of `JobProperty` say about a message. */
 export interface JobFields {

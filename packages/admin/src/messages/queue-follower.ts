@@ -9,7 +9,7 @@ import {
   type Pulled,
   type StoredMessage,
 } from '@ledgermq/client/internal';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { MessageQueue, MessageRecord } from '@ledgermq/protocol';
 
 /** The queue has lost the message before offset `from`; reading continues at offset `to`. */

@@ -1,4 +1,4 @@
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform';
 import { DLQ_TOPIC_PREFIX, SystemTopic } from '@ledgermq/protocol';
 import { missingAccess, missingGroups, movesOf, phaseOf, type Phase } from './moves.ts';
 import type { LetterRecord, MigrationState } from './state.ts';

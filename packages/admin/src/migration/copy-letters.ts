@@ -1,10 +1,12 @@
 import { ELECTION_MS, isOwnProperty, pullQueue, refusalBy, type Pulled } from '@ledgermq/client/internal';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 import {
+  DeadLetterFailure,
   decodeSendResponseHeader,
   encodeSendHeaderV2,
   MessageProperty,
   plainTopic,
+  PropertyPairs,
   RequestCode,
   ResponseCode,
   SysFlag,
@@ -12,7 +14,6 @@ import {
   TopicPerm,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { DeadLetterFailure, PropertyPairs } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import type { Progress } from '../task/task.ts';
 import { lettersToCopy, withCopy, withRangeRead, type LetterRange } from './account.ts';

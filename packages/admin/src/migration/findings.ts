@@ -1,12 +1,15 @@
-import { countOf, listed } from '@ledgermq/platform/internal';
-import { isRetryTopic, isSystemGroup, TopicPerm, type SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { countOf, listed } from '@ledgermq/platform';
 import {
   allLimitsOf,
   deduplicationWindowMs,
+  isRetryTopic,
+  isSystemGroup,
   priorityFactorOf,
   reservedHours,
   reserveTimeMs,
-} from '@ledgermq/protocol/internal';
+  TopicPerm,
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { addressesIn } from '@ledgermq/settings';
 import { storedIn } from './account.ts';
 import {

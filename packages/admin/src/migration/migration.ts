@@ -1,8 +1,7 @@
 import { resolve } from 'node:path';
 import type { Cluster } from '@ledgermq/client/internal';
 import { TopicPerm, type ClusterInfo } from '@ledgermq/protocol';
-import type { Clock } from '@ledgermq/platform';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep, type Clock } from '@ledgermq/platform';
 import { CommandError, UsageError } from '../errors.ts';
 import { migrationLock } from '../locks/locks.ts';
 import type { Lock } from '../task/execute.ts';

@@ -1,4 +1,3 @@
-import { TopicPerm, type SubscriptionGroupConfig, type TopicConfig } from '@ledgermq/protocol';
 import {
   GROUP_OPTIONS,
   hasPriorities,
@@ -6,10 +5,13 @@ import {
   priorityLevelsOf,
   RESERVE_TIME,
   reserveTimeMs,
+  TopicPerm,
   userSubject,
   type AclInfo,
+  type SubscriptionGroupConfig,
+  type TopicConfig,
   type UserInfo,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Direction, MigrationState, TopicRecord } from './state.ts';
 import {
   endsOf,

@@ -1,11 +1,16 @@
 import { mapConcurrently } from '@ledgermq/client/internal';
 import {
   asJsonObject,
+  decodeAclInfos,
   decodeConsumerConnections,
+  decodeGroupQueues,
   decodeKvTable,
   decodeOffsetHeader,
+  decodePage,
   decodePropertiesText,
   decodeTopicStats,
+  decodeUserInfos,
+  GROUP_TABLE,
   isSystemGroup,
   isSystemTopic,
   jsonMembers,
@@ -13,19 +18,13 @@ import {
   queueNumbersFromJson,
   RequestCode,
   ResponseCode,
+  RETIREMENT_STATUS,
   SystemTopic,
   topicConfigFromJson,
   TopicPerm,
+  type JsonObject,
+  type TopicConfig,
 } from '@ledgermq/protocol';
-import type { JsonObject, TopicConfig } from '@ledgermq/protocol';
-import {
-  decodeAclInfos,
-  decodeGroupQueues,
-  decodePage,
-  decodeUserInfos,
-  GROUP_TABLE,
-  RETIREMENT_STATUS,
-} from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import { AT_ONCE, succeeded, type Side } from './side.ts';
 import type { BrokerSurvey, Members, Offsets, QueueBounds } from './survey.ts';

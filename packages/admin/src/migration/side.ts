@@ -14,14 +14,17 @@ import {
   encodeSubscriptionGroup,
   encodeUpdateConsumerOffsetHeader,
   MASTER_ID,
+  ONLY_CHECKS,
   ORDER_TOPIC_NAMESPACE,
   RequestCode,
   ResponseCode,
   SystemTopic,
   TopicPerm,
+  type QueueData,
+  type RemotingCommand,
+  type SubscriptionGroupConfig,
+  type TopicConfig,
 } from '@ledgermq/protocol';
-import type { QueueData, RemotingCommand, SubscriptionGroupConfig, TopicConfig } from '@ledgermq/protocol';
-import { ONLY_CHECKS } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import { can, type Seed } from './moves.ts';
 import type { BrokerSurvey, SideName } from './survey.ts';

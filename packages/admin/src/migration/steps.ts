@@ -1,7 +1,6 @@
 import { mapConcurrently } from '@ledgermq/client/internal';
-import { countOf, durationText, listed } from '@ledgermq/platform/internal';
-import { RequestCode, TopicPerm } from '@ledgermq/protocol';
-import { encodeAclInfo, encodeUserInfo } from '@ledgermq/protocol/internal';
+import { countOf, durationText, listed } from '@ledgermq/platform';
+import { encodeAclInfo, encodeUserInfo, RequestCode, TopicPerm } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { Progress, Step } from '../task/task.ts';
 import { messagesEverIn, remaindersOf, unconsumedIn, type Remainder } from './account.ts';

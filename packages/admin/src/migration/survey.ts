@@ -1,6 +1,12 @@
-import { isSystemGroup, retryTopicOf, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
-import type { SubscriptionGroupConfig, TopicConfig } from '@ledgermq/protocol';
-import type { AclInfo, UserInfo } from '@ledgermq/protocol/internal';
+import {
+  isSystemGroup,
+  RETRY_TOPIC_PREFIX,
+  retryTopicOf,
+  type AclInfo,
+  type SubscriptionGroupConfig,
+  type TopicConfig,
+  type UserInfo,
+} from '@ledgermq/protocol';
 import type { Direction, MigrationState } from './state.ts';
 
 export type SideName = 'RocketMQ' | 'LedgerMQ';

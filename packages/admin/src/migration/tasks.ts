@@ -1,5 +1,5 @@
 import type { Cluster } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform';
 import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
 import type { Step, Task, TaskResult } from '../task/task.ts';

@@ -1,5 +1,5 @@
 import { text } from 'node:stream/consumers';
-import { parsedJson, shape } from '@ledgermq/protocol/internal';
+import { parsedJson, shape } from '@ledgermq/protocol';
 import type { ClusterReading } from '../admin-ports/cluster-state.ts';
 import { isCompared } from '../doctor/compared-settings.ts';
 import type { NodePlan } from './node-plan.ts';

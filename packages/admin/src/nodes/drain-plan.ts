@@ -1,4 +1,4 @@
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 import { nodeOf, quorumOf, type NodeAction, type NodePlan } from './node-plan.ts';
 import { membersOf, successorsIn, type GroupOverview, type Overview } from './overview.ts';
 

@@ -1,4 +1,4 @@
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 import { nodeOf, type NodeAction, type NodePlan } from './node-plan.ts';
 import type { GroupOverview, Overview } from './overview.ts';
 

@@ -1,4 +1,4 @@
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 import { isSame, redundancyLost, type Membership } from '../admin-ports/membership.ts';
 import { CommandError } from '../errors.ts';
 import { drainActions } from './drain-plan.ts';

@@ -1,5 +1,5 @@
 import type { NodeStatus, ReplicaStatus } from '@ledgermq/cluster';
-import { copyFaultOf, isStalled, type ClusterView, type NodeView } from '@ledgermq/protocol/internal';
+import { copyFaultOf, isStalled, type ClusterView, type NodeView } from '@ledgermq/protocol';
 import { lagOf, type Membership } from '../admin-ports/membership.ts';
 
 export interface NodeOverview extends NodeView {

@@ -1,4 +1,4 @@
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 import { HANDOVER_MS_MAX, type AdminPorts } from '../admin-ports/admin-ports.ts';
 import { preferLeader } from '../admin-ports/cluster-state.ts';
 import { stallOf } from '../admin-ports/membership.ts';

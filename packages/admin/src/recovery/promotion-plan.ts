@@ -1,6 +1,6 @@
 import type { ReplicaState } from '@ledgermq/client/internal';
 import type { NodeStatus } from '@ledgermq/cluster';
-import { isStalled } from '@ledgermq/protocol/internal';
+import { isStalled } from '@ledgermq/protocol';
 import { stallOf } from '../admin-ports/membership.ts';
 import { isAhead, membersOf, type Member, type Sighting } from '../admin-ports/sightings.ts';
 

@@ -1,6 +1,6 @@
 import type { ReplicaState } from '@ledgermq/client/internal';
 import type { NodeStatus } from '@ledgermq/cluster';
-import { isReplacedTerm, isStalled } from '@ledgermq/protocol/internal';
+import { isReplacedTerm, isStalled } from '@ledgermq/protocol';
 import { isAhead, membersOf, type Member, type Sighting } from '../admin-ports/sightings.ts';
 
 /** What `ledgermq recover` does with one broker group, based on the nodes that respond. */

@@ -1,6 +1,6 @@
 import type { ScheduleOptions } from '@ledgermq/client';
 import { badOptions, scheduleChangeOf, type Administration } from '@ledgermq/client/internal';
-import type { ScheduleChange, ScheduleDefinition, StoredSchedule } from '@ledgermq/protocol/internal';
+import type { ScheduleChange, ScheduleDefinition, StoredSchedule } from '@ledgermq/protocol';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { requireSchedule, scheduleSummary, timingText } from './schedule-summary.ts';
 

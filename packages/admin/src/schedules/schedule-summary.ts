@@ -6,7 +6,7 @@ import {
   type Gaps,
   type ScheduleOnBroker,
 } from '@ledgermq/client/internal';
-import { durationArgument } from '@ledgermq/platform/internal';
+import { durationArgument } from '@ledgermq/platform';
 
 /** A schedule without its message, as the command line and the HTTP API show it. See `ScheduleDescription`. */
 export interface ScheduleSummary {

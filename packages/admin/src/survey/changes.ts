@@ -1,6 +1,11 @@
 import { brokerStates, problemOf, refusalBy, type Cluster, type Gap } from '@ledgermq/client/internal';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { decodeNodeChanges, type AuditedChange, type NodeChanges } from '@ledgermq/protocol/internal';
+import {
+  decodeNodeChanges,
+  RequestCode,
+  ResponseCode,
+  type AuditedChange,
+  type NodeChanges,
+} from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import { knownCluster } from './cluster-survey.ts';
 

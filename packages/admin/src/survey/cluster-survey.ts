@@ -5,8 +5,7 @@ import {
   type BrokerState,
   type Cluster,
 } from '@ledgermq/client/internal';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { decodeClusterView, type ClusterView } from '@ledgermq/protocol/internal';
+import { decodeClusterView, RequestCode, ResponseCode, type ClusterView } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 
 /** The nodes and groups that the members of some brokers know, whether or not they run. */

@@ -1,5 +1,5 @@
 import type { ReplicaAnswers } from '@ledgermq/client/internal';
-import { decodeLeaderSightings, LEADERS_FACT } from '@ledgermq/protocol/internal';
+import { decodeLeaderSightings, LEADERS_FACT } from '@ledgermq/protocol';
 
 /** A term that had a master. Times are by the clocks of the nodes, ms since 1970. */
 export interface Election {

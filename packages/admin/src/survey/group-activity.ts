@@ -7,9 +7,18 @@ import {
   type MessageFilter,
   type StoredMessage,
 } from '@ledgermq/client/internal';
-import { encodeConsumeStatsHeader, isRetryTopic, RequestCode, type MessageQueue } from '@ledgermq/protocol';
-import { decodeGroupDetails, decodeGroupQueues, DETAILS_FIELD } from '@ledgermq/protocol/internal';
-import type { GroupDetails, GroupQueues, HeldQueue } from '@ledgermq/protocol/internal';
+import {
+  decodeGroupDetails,
+  decodeGroupQueues,
+  DETAILS_FIELD,
+  encodeConsumeStatsHeader,
+  isRetryTopic,
+  RequestCode,
+  type GroupDetails,
+  type GroupQueues,
+  type HeldQueue,
+  type MessageQueue,
+} from '@ledgermq/protocol';
 
 export type GroupQueue = HeldQueue & MessageQueue;
 

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Cluster, GroupOnBroker } from '@ledgermq/client/internal';
-import { defaultSubscriptionGroup, type SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { poppedTopics } from '@ledgermq/protocol/internal';
+import { defaultSubscriptionGroup, poppedTopics, type SubscriptionGroupConfig } from '@ledgermq/protocol';
 
 export interface GroupSettings extends Pick<
   SubscriptionGroupConfig,

@@ -1,11 +1,11 @@
 import type { Cluster } from '@ledgermq/client/internal';
-import { RequestCode } from '@ledgermq/protocol';
 import {
   decodeGroupSummaries,
   missedByTopic,
+  RequestCode,
   SUMMARY_TOPICS_MAX,
   type BrokerGroupSummary,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 
 /** A consumer group in all broker groups. */
 export type GroupSummary = BrokerGroupSummary;

@@ -1,6 +1,5 @@
 import type { GroupOnBroker, TopicOnBroker } from '@ledgermq/client/internal';
-import { TopicPerm } from '@ledgermq/protocol';
-import { allLimitsOf, limitsIn, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
+import { allLimitsOf, limitsIn, shareOf, TopicPerm, type DividedLimits } from '@ledgermq/protocol';
 import { usablePerm } from './topic-places.ts';
 
 // How the limits of consumer groups are divided among broker groups, without I/O.

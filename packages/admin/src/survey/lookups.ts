@@ -1,7 +1,13 @@
 import { askReplicas, problemOf, refusalBy, type Cluster, type Silent } from '@ledgermq/client/internal';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { decodeEntryOfReplica, decodeFoundClients } from '@ledgermq/protocol/internal';
-import type { EntryOfReplica, EntryPlace, FoundClients } from '@ledgermq/protocol/internal';
+import {
+  decodeEntryOfReplica,
+  decodeFoundClients,
+  RequestCode,
+  ResponseCode,
+  type EntryOfReplica,
+  type EntryPlace,
+  type FoundClients,
+} from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 
 /** The clients of a broker group whose id or address contains a text. */

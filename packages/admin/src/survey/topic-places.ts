@@ -1,6 +1,5 @@
 import type { TopicOnBroker } from '@ledgermq/client/internal';
-import { TopicPerm, type TopicConfig } from '@ledgermq/protocol';
-import { DRAINING, MOVING_TO, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import { DRAINING, MOVING_TO, staysInOneBrokerGroup, TopicPerm, type TopicConfig } from '@ledgermq/protocol';
 
 export { DRAINING };
 

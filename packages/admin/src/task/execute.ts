@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { poll } from '@ledgermq/platform/internal';
+import { poll, type Clock } from '@ledgermq/platform';
 import { asError } from '@ledgermq/client/internal';
 import { IncompleteError } from '../errors.ts';
 import type { Progress, Step, Task } from './task.ts';

@@ -7,8 +7,8 @@ import {
   type BrokerSelection,
   type Cluster,
 } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
-import type { AbsentQueues } from '@ledgermq/protocol/internal';
+import { listed } from '@ledgermq/platform';
+import type { AbsentQueues } from '@ledgermq/protocol';
 import { IncompleteError, UsageError } from '../errors.ts';
 
 /** The broker groups that a change goes to. */

@@ -14,7 +14,7 @@ import {
   type BrokerSelection,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform';
 import { validateTopic, type TopicConfig } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import { planQueueChange } from '../key-order/queue-change.ts';

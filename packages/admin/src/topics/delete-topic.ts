@@ -1,5 +1,5 @@
 import { brokersOf, type Administration, type BrokerSelection } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform';
 import { topicLock } from '../locks/locks.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { reachOf, onBrokers } from '../task/on-brokers.ts';

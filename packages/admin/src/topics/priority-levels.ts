@@ -1,6 +1,5 @@
 import { brokersOf, mapConcurrently, MQError, type Administration } from '@ledgermq/client/internal';
-import { isRetryTopic, type MessageQueue } from '@ledgermq/protocol';
-import { hasPriorities, levelOfQueue } from '@ledgermq/protocol/internal';
+import { hasPriorities, isRetryTopic, levelOfQueue, type MessageQueue } from '@ledgermq/protocol';
 
 const TOPICS_AT_ONCE = 16;
 

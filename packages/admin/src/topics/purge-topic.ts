@@ -6,7 +6,7 @@ import {
   type BrokerSelection,
   type PurgeResult,
 } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform';
 import { IncompleteError } from '../errors.ts';
 import { topicLock } from '../locks/locks.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';

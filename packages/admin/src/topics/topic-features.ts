@@ -6,14 +6,14 @@ import {
   type Administration,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import {
   changedOptions,
   fromFields,
   optionPhrase,
   staysInOneBrokerGroup,
   TOPIC_OPTIONS,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 
 /** One phrase for each feature that is on. */

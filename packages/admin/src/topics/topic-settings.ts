@@ -1,7 +1,6 @@
 import { featuresOf, brokersOf, type Administration, type TopicOnBroker } from '@ledgermq/client/internal';
-import { countOf, durationArgument } from '@ledgermq/platform/internal';
-import { TopicPerm, type TopicConfig } from '@ledgermq/protocol';
-import { leavesFor, MESSAGE_TYPE, reserveTimeMs } from '@ledgermq/protocol/internal';
+import { countOf, durationArgument } from '@ledgermq/platform';
+import { leavesFor, MESSAGE_TYPE, reserveTimeMs, TopicPerm, type TopicConfig } from '@ledgermq/protocol';
 import { featureWords } from './topic-features.ts';
 
 export const QUEUES_PER_BROKER = 8;

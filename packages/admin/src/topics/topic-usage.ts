@@ -8,7 +8,7 @@ import {
   type BrokerSelection,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import { CommandError } from '../errors.ts';
 import type { Reach } from '../task/on-brokers.ts';
 

@@ -16,9 +16,8 @@ import {
   type BrokerSelection,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, durationArgument, listed, poll } from '@ledgermq/platform/internal';
-import type { TopicConfig } from '@ledgermq/protocol';
-import { leavesFor, reserveTimeMs } from '@ledgermq/protocol/internal';
+import { countOf, durationArgument, listed, poll } from '@ledgermq/platform';
+import { leavesFor, reserveTimeMs, type TopicConfig } from '@ledgermq/protocol';
 import { isDeepStrictEqual } from 'node:util';
 import { CommandError, IncompleteError } from '../errors.ts';
 import { planQueueChange } from '../key-order/queue-change.ts';

@@ -8,9 +8,9 @@ import {
   type Decision,
   type PolicyEntry,
   type User,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import type { Administration } from '@ledgermq/client/internal';
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
 import { asParts } from '../task/parts.ts';

@@ -7,8 +7,7 @@ import {
   type Administration,
   type TimeLimit,
 } from '@ledgermq/client/internal';
-import type { Clock } from '@ledgermq/platform';
-import { atDeadline, listed } from '@ledgermq/platform/internal';
+import { atDeadline, listed, type Clock } from '@ledgermq/platform';
 
 /** A group without a master holds a request for longer than a revocation should wait. */
 const RESPONSE_MS = 2_000;

@@ -1,7 +1,7 @@
-import { checkUserName } from '@ledgermq/access/internal';
+import { checkUserName } from '@ledgermq/access';
 import type { Administration } from '@ledgermq/client/internal';
-import { shellWord } from '@ledgermq/platform/internal';
-import type { UserInfo } from '@ledgermq/protocol/internal';
+import { shellWord } from '@ledgermq/platform';
+import type { UserInfo } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
 import type { Task } from '../task/task.ts';

@@ -1,12 +1,14 @@
 import test from 'ava';
-import { defaultSubscriptionGroup, plainTopic, type SubscriptionGroupConfig } from '@ledgermq/protocol';
 import {
+  defaultSubscriptionGroup,
   encodeLimits,
+  plainTopic,
   shareOf,
   type BrokerGroupView,
   type ClusterView,
   type DividedLimits,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { partsOf } from '../../src/survey/limit-parts.ts';
 import { dependsOn, groupToCopy, newGroup, settingsToCopy, topicToCopy } from '../../src/brokers/plans.ts';
 import { requireEmpty } from '../../src/brokers/retire.ts';

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path/posix';
 import { unescape } from 'node:querystring';
 import { RaftError, type Entry, type LogIndex } from '@ledgermq/raft';
 import { dataLockFolder, type Disk, type DiskFile } from '@ledgermq/store';
-import { letterCaseFault } from '@ledgermq/platform/internal';
+import { letterCaseFault } from '@ledgermq/platform';
 import { BackupError } from './backup-error.ts';
 import { entriesIn } from './entry-stream.ts';
 import {

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { isRestoredTerm } from '@ledgermq/protocol/internal';
+import { isRestoredTerm } from '@ledgermq/protocol';
 import { promotedBetween, type LogIndex, type LogPosition } from '@ledgermq/raft';
 import { noPosition } from '@ledgermq/store';
 import type { NodeOffer } from '../node/admin/backup-routes.ts';

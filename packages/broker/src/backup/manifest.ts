@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { decodeText } from '@ledgermq/platform/internal';
+import { decodeText } from '@ledgermq/platform';
 import type { LogIndex, LogPosition, SnapshotMeta } from '@ledgermq/raft';
-import { describeFault, readSettings, Type } from '@ledgermq/settings';
-import { readJson } from '@ledgermq/settings/internal';
+import { describeFault, readJson, readSettings, Type } from '@ledgermq/settings';
 import type { Placement } from '../node/admin/backup-routes.ts';
 import { BackupError } from './backup-error.ts';
 

@@ -1,11 +1,23 @@
 import { join } from 'node:path/posix';
-import type { UserRecord } from '@ledgermq/access/internal';
+import type { UserRecord } from '@ledgermq/access';
 import { silentLogger, type Clock } from '@ledgermq/platform';
-import { TERMS_OF_RESTORE } from '@ledgermq/protocol/internal';
-import { allocateFrame, encodeConfiguration, ENTRY_HEADER_BYTES, EntryKind, sealEntry } from '@ledgermq/raft';
-import type { ConfigurationState } from '@ledgermq/raft';
-import { openMemberFiles, SnapshotFiles } from '@ledgermq/store';
-import type { Disk, SegmentLog, SegmentLogConfig, StateLevel } from '@ledgermq/store';
+import { TERMS_OF_RESTORE } from '@ledgermq/protocol';
+import {
+  allocateFrame,
+  encodeConfiguration,
+  ENTRY_HEADER_BYTES,
+  EntryKind,
+  sealEntry,
+  type ConfigurationState,
+} from '@ledgermq/raft';
+import {
+  openMemberFiles,
+  SnapshotFiles,
+  type Disk,
+  type SegmentLog,
+  type SegmentLogConfig,
+  type StateLevel,
+} from '@ledgermq/store';
 import { namedTopics } from '../machine/bootstrap.ts';
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import { encodeCommandBatch, type Command } from '../machine/command.ts';

@@ -1,4 +1,4 @@
-import { joinHostPort, splitHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort, splitHostPort } from '@ledgermq/protocol';
 import { parseListenerAddress } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
 import { portOf } from './topology.ts';

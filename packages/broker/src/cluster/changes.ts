@@ -1,5 +1,5 @@
 import { parseHostPort } from '@ledgermq/settings';
-import { system } from '@ledgermq/platform/internal';
+import { system } from '@ledgermq/platform';
 import { clusterLimits, type GroupDefinition, type Statement } from './fact.ts';
 import type { KnownGroup, Topology } from './topology.ts';
 

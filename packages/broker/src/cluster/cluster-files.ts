@@ -1,10 +1,9 @@
 import { Buffer } from 'node:buffer';
 import { join } from 'node:path/posix';
 import { crc32 } from 'node:zlib';
-import { parsedJson, shape } from '@ledgermq/protocol/internal';
-import { dataLockFolder, type Disk } from '@ledgermq/store';
-import { readContent } from '@ledgermq/store/internal';
-import { letterCaseFault } from '@ledgermq/platform/internal';
+import { parsedJson, shape } from '@ledgermq/protocol';
+import { dataLockFolder, readContent, type Disk } from '@ledgermq/store';
+import { letterCaseFault } from '@ledgermq/platform';
 import { BrokerError } from '../errors.ts';
 import { replicaFolder } from '../replica/storage/replica-folder.ts';
 import { factsIn, type Fact } from './fact.ts';

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { Logger } from '@ledgermq/platform';
-import { parsedJson } from '@ledgermq/protocol/internal';
+import { parsedJson } from '@ledgermq/protocol';
 import type {
   Caller,
   NodeIntroduction,

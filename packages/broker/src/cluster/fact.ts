@@ -1,4 +1,4 @@
-import { shape, type Shape } from '@ledgermq/protocol/internal';
+import { shape, type Shape } from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 import type { GroupConfig, GroupMemberConfig } from '../config/config.ts';
 

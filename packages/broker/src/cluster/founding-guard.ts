@@ -1,5 +1,5 @@
 import type { Logger } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
+import { messageOf } from '@ledgermq/platform/program';
 import type { ClusterState } from './cluster-state.ts';
 import { foundedByFile, outgrownGroups, outnumberFounders } from './founding.ts';
 

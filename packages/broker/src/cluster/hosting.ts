@@ -1,7 +1,5 @@
-import { parseHostPort } from '@ledgermq/settings';
-import { configuredPorts } from '@ledgermq/settings/internal';
-import { isLoopback } from '@ledgermq/protocol';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { configuredPorts, parseHostPort } from '@ledgermq/settings';
+import { isLoopback, joinHostPort } from '@ledgermq/protocol';
 import type { BrokerConfig, GroupConfig, GroupMemberConfig } from '../config/config.ts';
 import { foundingConfig, portOf, UNKNOWN_ADDRESS, type KnownGroup, type Topology } from './topology.ts';
 

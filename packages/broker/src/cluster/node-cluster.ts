@@ -1,5 +1,5 @@
 import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 import { addressesIn } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
 import { BrokerError } from '../errors.ts';

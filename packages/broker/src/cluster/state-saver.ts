@@ -1,5 +1,5 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
+import { messageOf } from '@ledgermq/platform/program';
 
 const RETRY_MS = 5_000;
 

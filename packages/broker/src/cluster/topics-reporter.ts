@@ -1,13 +1,16 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { isRetryTopic, isSystemTopic, type DataVersion, type TopicConfig } from '@ledgermq/protocol';
 import {
   deduplicationWindowMs,
   encodeTopicDigest,
   hasPriorities,
+  isRetryTopic,
+  isSystemTopic,
   routedWriteQueues,
   staysInOneBrokerGroup,
+  type DataVersion,
+  type TopicConfig,
   type TopicShare,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { HostedReplica } from '../replica/hosted-replica.ts';
 import type { ClusterState } from './cluster-state.ts';
 

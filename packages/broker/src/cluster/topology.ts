@@ -1,4 +1,4 @@
-import { encodeActiveGroups, TOPIC_DIGESTS_CHARS_MAX, type ClusterView } from '@ledgermq/protocol/internal';
+import { encodeActiveGroups, TOPIC_DIGESTS_CHARS_MAX, type ClusterView } from '@ledgermq/protocol';
 import { promotedBetween } from '@ledgermq/raft';
 import { parseHostPort } from '@ledgermq/settings';
 import { membershipOf, type BrokerConfig, type GroupConfig, type PeerConfig } from '../config/config.ts';

@@ -1,4 +1,4 @@
-import { defaultGroupThreads } from '@ledgermq/platform/internal/program';
+import { defaultGroupThreads } from '@ledgermq/platform/program';
 import type { BrokerConfig } from './config.ts';
 import { CLIENT_BYTES_MIN, memoryPlanOf } from './memory-plan.ts';
 

@@ -1,4 +1,4 @@
-import { TABLE_ROWS_MAX } from '@ledgermq/settings/internal';
+import { TABLE_ROWS_MAX } from '@ledgermq/settings';
 import { groupsOf, type BrokerConfig } from './config.ts';
 
 const KIB = 1024;

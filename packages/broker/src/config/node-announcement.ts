@@ -1,4 +1,4 @@
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort } from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 import type { NodeAnnouncement } from '../replica/peers/node-announcement.ts';
 import type { BrokerConfig, GroupConfig } from './config.ts';

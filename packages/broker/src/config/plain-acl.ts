@@ -1,5 +1,11 @@
-import { AccessError, checkSecret, checkUserName, policyEntry } from '@ledgermq/access/internal';
-import type { InitialUser, PolicyEntry } from '@ledgermq/access/internal';
+import {
+  AccessError,
+  checkSecret,
+  checkUserName,
+  policyEntry,
+  type InitialUser,
+  type PolicyEntry,
+} from '@ledgermq/access';
 import { RETRY_TOPIC_PREFIX, SystemTopic } from '@ledgermq/protocol';
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type Document } from 'yaml';
 import { BrokerError } from '../errors.ts';

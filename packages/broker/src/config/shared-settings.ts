@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { addressesIn, printableSettings } from '@ledgermq/settings';
 import type { BrokerConfig } from './config.ts';
 

@@ -1,11 +1,5 @@
-import {
-  AccessError,
-  checkSecret,
-  checkUserName,
-  CredentialKeys,
-  type InitialUser,
-} from '@ledgermq/access/internal';
-import { ACCOUNT_SETTINGS, accountIn } from '@ledgermq/settings/internal';
+import { AccessError, checkSecret, checkUserName, CredentialKeys, type InitialUser } from '@ledgermq/access';
+import { ACCOUNT_SETTINGS, accountIn } from '@ledgermq/settings';
 import { BrokerError } from '../errors.ts';
 import type { BrokerConfig } from './config.ts';
 

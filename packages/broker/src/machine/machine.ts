@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { ownCopy, runAtOnce } from '@ledgermq/platform/internal';
+import { ownCopy, runAtOnce } from '@ledgermq/platform';
 import {
   bytesMatch,
   DLQ_TOPIC_PREFIX,

@@ -1,6 +1,5 @@
-import { QUOTA_NAMES, type Quota, type RefusalLog } from '@ledgermq/access/internal';
-import { REJECTIONS } from '@ledgermq/protocol/net';
-import type { MemoryBudget, Rejection } from '@ledgermq/protocol/net';
+import { QUOTA_NAMES, type Quota, type RefusalLog } from '@ledgermq/access';
+import { REJECTIONS, type MemoryBudget, type Rejection } from '@ledgermq/protocol/net';
 import { EventCounts } from './counters.ts';
 
 /** `dropped` is the refusal of a one-way send, which its client does not notice. */

@@ -1,6 +1,6 @@
 import type { Counter, EventCounter } from '@ledgermq/store';
 
-export { Buckets } from '@ledgermq/metrics/internal/buckets';
+export { Buckets } from '@ledgermq/metrics/buckets';
 
 export class MemoryCounter implements Counter {
   value = 0;

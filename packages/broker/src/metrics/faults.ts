@@ -1,5 +1,4 @@
-import type { Clock, LogFields, Logger } from '@ledgermq/platform';
-import { ThrottledWarnings } from '@ledgermq/platform/internal';
+import { ThrottledWarnings, type Clock, type LogFields, type Logger } from '@ledgermq/platform';
 
 /** Lines that one source may log per interval. Further errors are only counted. */
 const LINES_MAX = 10;

@@ -1,4 +1,4 @@
-import type { Labels, Samples } from '@ledgermq/metrics/internal';
+import type { Labels, Samples } from '@ledgermq/metrics';
 import type { MasterFigures } from './master-figures.ts';
 import type { MessageCounters } from './message-counters.ts';
 

@@ -1,4 +1,4 @@
-import type { Labels, SampledMetrics } from '@ledgermq/metrics/internal';
+import type { Labels, SampledMetrics } from '@ledgermq/metrics';
 import { isRetryTopic, isSystemGroup, isSystemTopic } from '@ledgermq/protocol';
 import type { ConsumerLag, MasterFigures } from './master-figures.ts';
 import { byGroup, type MeasuredGroup } from './measured-group.ts';

@@ -6,8 +6,8 @@ import {
   SampledMetrics,
   type Labels,
   type PagePart,
-} from '@ledgermq/metrics/internal';
-import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
+} from '@ledgermq/metrics';
+import type { TlsMetric } from '@ledgermq/protocol/tls';
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { ClientCounters } from './client-counters.ts';
 import type { Buckets, MemoryCounter } from './counters.ts';

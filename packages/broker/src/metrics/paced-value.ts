@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { Turns, within } from '@ledgermq/platform/internal';
+import { Turns, within, type Clock } from '@ledgermq/platform';
 
 /** A result is used for this many times the processor time that it has cost. */
 const REUSE_FACTOR = 20;

@@ -1,4 +1,4 @@
-import type { Labels, SampledMetrics } from '@ledgermq/metrics/internal';
+import type { Labels, SampledMetrics } from '@ledgermq/metrics';
 import {
   byGroup,
   ROLES,

@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import type { Overload } from '@ledgermq/protocol/internal';
+import type { Overload } from '@ledgermq/protocol';
 import { Buckets } from './counters.ts';
 
 /** A shorter wait occurs on a healthy master while its window grows. */

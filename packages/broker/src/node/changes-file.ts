@@ -1,11 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { join } from 'node:path/posix';
-import type { KeptChanges, RecentChanges } from '@ledgermq/access/internal';
+import type { KeptChanges, RecentChanges } from '@ledgermq/access';
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import { isAuditedChange, parsedJson, shape } from '@ledgermq/protocol/internal';
-import type { Disk } from '@ledgermq/store';
-import { readContent, withFile } from '@ledgermq/store/internal';
+import { messageOf } from '@ledgermq/platform/program';
+import { isAuditedChange, parsedJson, shape } from '@ledgermq/protocol';
+import { readContent, withFile, type Disk } from '@ledgermq/store';
 
 export interface ChangesFilePorts {
   readonly disk: Disk;

@@ -1,11 +1,9 @@
 import { isIP } from 'node:net';
-import type { Logger } from '@ledgermq/platform';
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord, type Logger } from '@ledgermq/platform';
 import { isLoopback, type ClusterProofs } from '@ledgermq/protocol';
 import { Listener, RejectionLog } from '@ledgermq/protocol/net';
 import type { LogIndex } from '@ledgermq/raft';
-import { addressList, parseHostPort, type HostPort } from '@ledgermq/settings';
-import { configuredPorts } from '@ledgermq/settings/internal';
+import { addressList, configuredPorts, parseHostPort, type HostPort } from '@ledgermq/settings';
 import { MemberReporter } from '../cluster/member-reporter.ts';
 import { TopicsReporter } from '../cluster/topics-reporter.ts';
 import { runtimeConfig } from '../config/runtime-config.ts';

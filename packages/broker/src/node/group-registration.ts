@@ -1,5 +1,11 @@
-import { createRequest, MASTER_ID, RequestCode, TopicPerm } from '@ledgermq/protocol';
-import { joinHostPort, REMOTE_LIVENESS_MS } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  joinHostPort,
+  MASTER_ID,
+  REMOTE_LIVENESS_MS,
+  RequestCode,
+  TopicPerm,
+} from '@ledgermq/protocol';
 import { connect, type Connection, type ConnectionHandler } from '@ledgermq/protocol/net';
 import { addressesIn, parseHostPort } from '@ledgermq/settings';
 import { derivedAddresses } from '../cluster/advertised-addresses.ts';

@@ -1,4 +1,4 @@
-import type { TestAnswer, TestOrder } from '@ledgermq/protocol/internal';
+import type { TestAnswer, TestOrder } from '@ledgermq/protocol';
 import { ClientPlaces, MemoryBudget } from '@ledgermq/protocol/net';
 import { groupsOf } from '../config/config.ts';
 import { clientsOfThread, descriptorBudget } from '../config/descriptor-budget.ts';

@@ -1,4 +1,4 @@
-import { isStalled } from '@ledgermq/protocol/internal';
+import { isStalled } from '@ledgermq/protocol';
 import type { RaftStatus } from '@ledgermq/raft';
 import type { DiskFigures, FollowerFigures, MeasuredGroup } from '../metrics/measured-group.ts';
 import type { GroupSources } from '../metrics/metrics-page.ts';

@@ -1,4 +1,4 @@
-import type { GroupMode } from '@ledgermq/protocol/internal';
+import type { GroupMode } from '@ledgermq/protocol';
 import { roomFault } from '../cluster/changes.ts';
 import { clusterLimits } from '../cluster/fact.ts';
 import type {

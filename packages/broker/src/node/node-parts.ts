@@ -1,7 +1,7 @@
-import type { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access/internal';
+import type { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access';
 import type { Clock, Random } from '@ledgermq/platform';
 import type { ClientPlaces, ConnectionOptions, MemoryBudget, NetPorts } from '@ledgermq/protocol/net';
-import type { CertificateState } from '@ledgermq/protocol/internal';
+import type { CertificateState } from '@ledgermq/protocol';
 import type { SendBacklog } from '../remoting/overload/send-backlog.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { NodeCluster } from '../cluster/node-cluster.ts';

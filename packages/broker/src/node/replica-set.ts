@@ -1,6 +1,6 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { messageOf } from '@ledgermq/platform/program';
+import { joinHostPort } from '@ledgermq/protocol';
 import type { LogIndex } from '@ledgermq/raft';
 import { parseHostPort } from '@ledgermq/settings';
 import { mayFound } from '../cluster/founding.ts';

@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { join } from 'node:path/posix';
-import { readHardState, type Disk } from '@ledgermq/store';
-import { readContent } from '@ledgermq/store/internal';
+import { readContent, readHardState, type Disk } from '@ledgermq/store';
 import { BrokerError } from '../errors.ts';
 import { Lineage } from '../replica/peers/lineage.ts';
 import { replicaFolder } from '../replica/storage/replica-folder.ts';

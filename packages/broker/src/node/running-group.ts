@@ -1,6 +1,6 @@
 import type { Listener } from '@ledgermq/protocol/net';
 import { parseHostPort } from '@ledgermq/settings';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort } from '@ledgermq/protocol';
 import type { GroupStatus } from './admin/broker-status.ts';
 import type { MemberReporter } from '../cluster/member-reporter.ts';
 import type { TopicsReporter } from '../cluster/topics-reporter.ts';

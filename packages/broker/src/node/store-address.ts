@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import type { Logger } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
+import { messageOf } from '@ledgermq/platform/program';
 import { thisMachine } from '@ledgermq/settings';
 
 /**

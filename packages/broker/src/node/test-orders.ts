@@ -1,4 +1,4 @@
-import type { GroupAgenda, TestAnswer, TestOrder } from '@ledgermq/protocol/internal';
+import type { GroupAgenda, TestAnswer, TestOrder } from '@ledgermq/protocol';
 import { perform } from '../service/common/operation.ts';
 import type { Done, NotDone } from '../service/common/refusal.ts';
 import type { RunningGroup } from './running-group.ts';

@@ -1,5 +1,10 @@
-import { decodeSettingChanges, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { isUnknownOutcome, type BrokerRequest } from '@ledgermq/protocol/internal';
+import {
+  decodeSettingChanges,
+  isUnknownOutcome,
+  ResponseCode,
+  type BrokerRequest,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { SLAVES_MISSING } from '../service/common/refusal.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import { answer, guarded } from './request/reply.ts';

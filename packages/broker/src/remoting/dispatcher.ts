@@ -1,39 +1,41 @@
 import type { Clock, Logger } from '@ledgermq/platform';
 import {
+  AFTER_LOST_OFFSET_QUERY,
+  asksForStart,
+  BROKER_REQUESTS,
+  brokerRequest,
+  canGoStale,
   CLIENT_ID,
-  ResponseCode,
   decodeCommand,
   decodePullHeader,
   decodeQueryConsumerOffsetHeader,
   decodeSendHeader,
   frameBytes,
+  isOffsetAnswer,
   isOneway,
+  isOnewaySend,
   isResponse,
   notSupportedRemark,
+  OFFSET_QUERY_HOLD_MS,
+  OffsetQueries,
+  PAST_DEADLINE,
   peekCode,
   peekRequest,
   PullSysFlag,
+  RELAY_NOTE_FLAG,
+  ResponseCode,
   scanPullHeader,
   scanSendHeaderV2,
-} from '@ledgermq/protocol';
-import {
-  takesAnyResponseForSuccess,
-  BROKER_REQUESTS,
-  brokerRequest,
-  canGoStale,
-  RELAY_NOTE_FLAG,
-  PAST_DEADLINE,
   SendDeadlines,
   STALE_EPOCH,
+  takesAnyResponseForSuccess,
   type BrokerRequest,
-  AFTER_LOST_OFFSET_QUERY,
-  asksForStart,
-  isOffsetAnswer,
-  isOnewaySend,
-  OFFSET_QUERY_HOLD_MS,
-  OffsetQueries,
-} from '@ledgermq/protocol/internal';
-import type { ClusterProofs, Frame, PullHeader, RemotingCommand, SendHeader } from '@ledgermq/protocol';
+  type ClusterProofs,
+  type Frame,
+  type PullHeader,
+  type RemotingCommand,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import type { ClientRegistry } from '../service/clients/client-registry.ts';
 import type { ClientConnection } from '../service/common/caller.ts';
 import type { Requesters } from '../service/clients/requesters.ts';

@@ -1,8 +1,13 @@
 import { setMaxListeners } from 'node:events';
-import { createRequest, RequestCode, type RemotingCommand } from '@ledgermq/protocol';
-import { GROUP_LIVENESS_MS } from '@ledgermq/protocol/internal';
-import { ConnectionError, connect, nodeNet } from '@ledgermq/protocol/net';
-import type { Connection, ConnectionOptions, NetPorts } from '@ledgermq/protocol/net';
+import { createRequest, GROUP_LIVENESS_MS, RequestCode, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  connect,
+  ConnectionError,
+  nodeNet,
+  type Connection,
+  type ConnectionOptions,
+  type NetPorts,
+} from '@ledgermq/protocol/net';
 import { parseHostPort } from '@ledgermq/settings';
 import type { MasterClient } from './master-client.ts';
 

@@ -1,15 +1,17 @@
-import type { Clock } from '@ledgermq/platform';
-import { within } from '@ledgermq/platform/internal';
-import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { within, type Clock } from '@ledgermq/platform';
 import {
+  createRequest,
   KEY_QUESTION,
+  RequestCode,
+  ResponseCode,
   SCHEDULE_MOVE,
   type BrokerGroupView,
   type ClusterView,
   type KeyAnswer,
   type KeyQuestion,
+  type RemotingCommand,
   type ScheduleMove,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { GONE, type OtherGroups } from '../service/keys/other-groups.ts';
 import { decodeKeyAnswer } from './key-answers.ts';
 import type { MasterClient } from './master-client.ts';

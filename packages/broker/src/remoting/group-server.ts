@@ -1,11 +1,17 @@
 import { isIP } from 'node:net';
-import { AuditLog, RecentChanges, RefusalLog, type Refusals } from '@ledgermq/access/internal';
+import { AuditLog, RecentChanges, RefusalLog, type Refusals } from '@ledgermq/access';
 import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
-import { encodeHostAddress, SystemTopic } from '@ledgermq/protocol';
-import type { ClusterProofs, Frame, HostAddress } from '@ledgermq/protocol';
+import {
+  encodeHostAddress,
+  joinHostPort,
+  SystemTopic,
+  type ClusterProofs,
+  type ClusterView,
+  type Frame,
+  type HostAddress,
+} from '@ledgermq/protocol';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
 import { addressList, parseHostPort } from '@ledgermq/settings';
-import { joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
 import { FactTable } from '../cluster/fact-table.ts';
 import { Topology } from '../cluster/topology.ts';
 import type { BrokerConfig, GroupConfig } from '../config/config.ts';

@@ -1,7 +1,12 @@
 // A `KeyAnswer` travels in the header of its response. With long filters it may not fit there, and is then the body.
 import { Buffer } from 'node:buffer';
-import { HEADER_BYTES_MAX, type ExtFields, type RemotingCommand } from '@ledgermq/protocol';
-import { KEY_ANSWER, type KeyAnswer } from '@ledgermq/protocol/internal';
+import {
+  HEADER_BYTES_MAX,
+  KEY_ANSWER,
+  type ExtFields,
+  type KeyAnswer,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 
 /** Leaves room for the other fields. */
 const IN_HEADER_BYTES_MAX = HEADER_BYTES_MAX - 4_096;

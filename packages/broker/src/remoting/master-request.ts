@@ -1,5 +1,4 @@
-import type { RemotingCommand } from '@ledgermq/protocol';
-import type { MasterNeed } from '@ledgermq/protocol/internal';
+import type { MasterNeed, RemotingCommand } from '@ledgermq/protocol';
 import type { RequestContext } from './request/request-context.ts';
 
 /** A request that only the master can execute, with the functions to execute or forward it. */

@@ -1,9 +1,13 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { asAnswered, CommandFlag, ResponseCode } from '@ledgermq/protocol';
-import type { RemotingCommand } from '@ledgermq/protocol';
-import { unknownOutcomeRemark, type MasterNeed } from '@ledgermq/protocol/internal';
-import { ConnectionError } from '@ledgermq/protocol/net';
-import type { MemoryBudget } from '@ledgermq/protocol/net';
+import {
+  asAnswered,
+  CommandFlag,
+  ResponseCode,
+  unknownOutcomeRemark,
+  type MasterNeed,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import { ConnectionError, type MemoryBudget } from '@ledgermq/protocol/net';
 import {
   OVERTAKEN,
   STILL_WAITS,

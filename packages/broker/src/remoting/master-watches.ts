@@ -1,6 +1,11 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { ResponseCode, type ClusterProofs, type ExtFields } from '@ledgermq/protocol';
-import { MASTERLESS_FIELD, SEND_WAIT_FIELD } from '@ledgermq/protocol/internal';
+import {
+  MASTERLESS_FIELD,
+  ResponseCode,
+  SEND_WAIT_FIELD,
+  type ClusterProofs,
+  type ExtFields,
+} from '@ledgermq/protocol';
 import type { Leadership, LeadershipPort } from '../replica/group-port.ts';
 import type { RequestContext } from './request/request-context.ts';
 

@@ -1,4 +1,4 @@
-import type { BrokerGroupView } from '@ledgermq/protocol/internal';
+import type { BrokerGroupView } from '@ledgermq/protocol';
 import type { BrokerConfig } from '../config/config.ts';
 import { brokerIdOf, isUnknownAddress } from '../config/node-announcement.ts';
 import type { MemberAddress } from '../machine/machine-settings.ts';

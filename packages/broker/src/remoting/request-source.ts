@@ -1,6 +1,5 @@
-import { ownCopy } from '@ledgermq/platform/internal';
-import { decodeCommand } from '@ledgermq/protocol';
-import type { Frame, RemotingCommand } from '@ledgermq/protocol';
+import { ownCopy } from '@ledgermq/platform';
+import { decodeCommand, type Frame, type RemotingCommand } from '@ledgermq/protocol';
 
 /** A request as it was received, decoded only if that was necessary. */
 export type RequestSource = Frame | RemotingCommand;

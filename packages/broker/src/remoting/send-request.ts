@@ -1,6 +1,12 @@
 import type { Buffer } from 'node:buffer';
-import { SysFlag, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
-import { hasFixedTimeout, withRelayNote, type MasterNeed } from '@ledgermq/protocol/internal';
+import {
+  hasFixedTimeout,
+  SysFlag,
+  withRelayNote,
+  type MasterNeed,
+  type RemotingCommand,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import type { StaleRequests } from './stale-requests.ts';
 import { NOT_REPEATED } from '../service/common/refusal.ts';
 import { answer } from './request/reply.ts';

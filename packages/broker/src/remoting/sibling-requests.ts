@@ -1,12 +1,15 @@
 import {
   createRequest,
+  decodePage,
+  encodePageRequest,
+  GROUP_TABLE,
   RequestCode,
   ResponseCode,
   sameDataVersion,
+  shareInDigest,
   type DataVersion,
   type SubscriptionGroupConfig,
 } from '@ledgermq/protocol';
-import { decodePage, encodePageRequest, GROUP_TABLE, shareInDigest } from '@ledgermq/protocol/internal';
 import type { Topology } from '../cluster/topology.ts';
 import type { SiblingGroups } from '../service/common/sibling-groups.ts';
 import type { MasterClient } from './master-client.ts';

@@ -1,7 +1,11 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { untilBeat } from '@ledgermq/platform/internal';
-import { SysFlag, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
-import { CLIENT_EPOCH, decodeClientEpoch } from '@ledgermq/protocol/internal';
+import { untilBeat, type Clock, type TimerHandle } from '@ledgermq/platform';
+import {
+  CLIENT_EPOCH,
+  decodeClientEpoch,
+  SysFlag,
+  type RemotingCommand,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import { LRUCache } from 'lru-cache';
 
 /** Clients whose epoch is remembered. Only those that have abandoned an attempt need a place. */

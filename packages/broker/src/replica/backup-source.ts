@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Clock } from '@ledgermq/platform';
-import { nextTurn } from '@ledgermq/platform/internal';
+import { nextTurn, type Clock } from '@ledgermq/platform';
 import type { Entry, LogIndex, LogPosition, SnapshotMeta } from '@ledgermq/raft';
 import { BrokerError } from '../errors.ts';
 import type { BrokerMachine } from '../machine/machine.ts';

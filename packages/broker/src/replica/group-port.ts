@@ -1,4 +1,4 @@
-import type { AppliedEntry, EntryPlace, OwnProgress } from '@ledgermq/protocol/internal';
+import type { AppliedEntry, EntryPlace, OwnProgress } from '@ledgermq/protocol';
 import type { RaftStatus } from '@ledgermq/raft';
 import type { Faults } from '../metrics/faults.ts';
 import type { Incarnations } from '../machine/incarnation.ts';

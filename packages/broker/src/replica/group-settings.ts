@@ -1,4 +1,4 @@
-import { isRestoredTerm } from '@ledgermq/protocol/internal';
+import { isRestoredTerm } from '@ledgermq/protocol';
 import type { MachineSettings, MemberAddresses } from '../machine/machine-settings.ts';
 import type { BrokerMachine } from '../machine/machine.ts';
 import type { CommandSettled } from './outcome.ts';

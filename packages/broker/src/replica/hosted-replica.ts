@@ -1,4 +1,4 @@
-import type { ReplicaStatus } from '@ledgermq/protocol/internal';
+import type { ReplicaStatus } from '@ledgermq/protocol';
 import type { ConfigurationState, LogIndex, Placement } from '@ledgermq/raft';
 import type { MemberAddresses } from '../machine/machine-settings.ts';
 import type { BackupSource } from './backup-source.ts';

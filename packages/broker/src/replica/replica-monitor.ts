@@ -1,4 +1,4 @@
-import type { AppliedEntry, EntryPlace, OwnProgress } from '@ledgermq/protocol/internal';
+import type { AppliedEntry, EntryPlace, OwnProgress } from '@ledgermq/protocol';
 import type { LogIndex, RaftDriver } from '@ledgermq/raft';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { replicaFigures } from '../metrics/replica-figures.ts';

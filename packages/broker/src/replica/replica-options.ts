@@ -1,7 +1,6 @@
 import type { Clock, Logger, Random } from '@ledgermq/platform';
 import type { LogIndex, RaftConfig, Transport } from '@ledgermq/raft';
-import type { DerivedStateConfig, Disk, SegmentLogConfig, StateLevel } from '@ledgermq/store';
-import type { ReadTurns } from '@ledgermq/store/internal';
+import type { DerivedStateConfig, Disk, ReadTurns, SegmentLogConfig, StateLevel } from '@ledgermq/store';
 import type { BootstrapOptions } from '../machine/bootstrap.ts';
 import type { ReplicaEvents } from './hosted-replica.ts';
 import type { KnownPast } from './known-past.ts';

@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { runInTurns } from '@ledgermq/platform/internal';
+import { runInTurns, type Clock } from '@ledgermq/platform';
 import { decodeConfiguration, type ConfigurationState } from '@ledgermq/raft';
 import type { DerivedState } from '@ledgermq/store';
 import { BrokerMachine } from '../machine/machine.ts';

@@ -1,4 +1,4 @@
-import { isRestoredTerm } from '@ledgermq/protocol/internal';
+import { isRestoredTerm } from '@ledgermq/protocol';
 import { join } from 'node:path/posix';
 import { EntryKind, RaftDriver, type Entry, type Placement, type RaftStatus } from '@ledgermq/raft';
 import type { ConsumeQueueStore } from '@ledgermq/store';

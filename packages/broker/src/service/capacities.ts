@@ -1,4 +1,4 @@
-import { nearlyFull, type Capacity } from '@ledgermq/protocol/internal';
+import { nearlyFull, type Capacity } from '@ledgermq/protocol';
 import { machineLimits } from '../machine/machine-limits.ts';
 import { tableCapacities } from './common/table-sizing.ts';
 import type { GroupService } from './group-service.ts';

@@ -1,4 +1,4 @@
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { changeFault } from '../config/runtime-config.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import type { CommandOutcome } from '../replica/outcome.ts';

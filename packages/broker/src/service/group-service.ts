@@ -1,5 +1,4 @@
-import { MASTER_ID } from '@ledgermq/protocol';
-import { MissingTopics } from '@ledgermq/protocol/internal';
+import { MASTER_ID, MissingTopics } from '@ledgermq/protocol';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
 import { MessageCounters } from '../metrics/message-counters.ts';
 import { TrafficStats } from '../metrics/traffic-stats.ts';

@@ -1,4 +1,4 @@
-import type { LeaderSighting } from '@ledgermq/protocol/internal';
+import type { LeaderSighting } from '@ledgermq/protocol';
 import type { Leadership } from '../replica/group-port.ts';
 
 const SIGHTINGS_MAX = 32;

@@ -1,5 +1,10 @@
-import { DLQ_TOPIC_PREFIX, isRetryTopic } from '@ledgermq/protocol';
-import { allLimitsOf, shareOf, type MissedMessages } from '@ledgermq/protocol/internal';
+import {
+  allLimitsOf,
+  DLQ_TOPIC_PREFIX,
+  isRetryTopic,
+  shareOf,
+  type MissedMessages,
+} from '@ledgermq/protocol';
 import type { GroupQueue } from '../machine/tables/leases/leased-queue.ts';
 import type {
   ConsumerCount,

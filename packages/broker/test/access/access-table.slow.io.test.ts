@@ -6,20 +6,18 @@ import { until } from '@ledgermq/harness';
 import { Namesrv, namesrvDefaults } from '@ledgermq/namesrv';
 import { silentLogger } from '@ledgermq/platform';
 import {
+  BROKER_REQUESTS,
   createRequest,
+  decodeAccessRefusal,
   decodeKvTable,
-  RequestCode,
   encodeSendHeaderV2,
+  RequestCode,
+  signCommand,
   SystemTopic,
+  type Credentials,
   type RemotingCommand,
   type SendHeader,
 } from '@ledgermq/protocol';
-import {
-  BROKER_REQUESTS,
-  decodeAccessRefusal,
-  signCommand,
-  type Credentials,
-} from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 import { parseHostPort } from '@ledgermq/settings';
 import { sendHeader } from '../server-fixture.ts';

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { Buffer } from 'node:buffer';
-import type { Quota } from '@ledgermq/access/internal';
+import type { Quota } from '@ledgermq/access';
 import { encodeBatch, encodeSendHeaderV2, readRecords, type RemotingCommand } from '@ledgermq/protocol';
 import type { TestClient } from '../conformance/served-cluster.ts';
 import { TransactionClient } from '../conformance/transaction-client.ts';

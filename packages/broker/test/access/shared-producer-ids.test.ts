@@ -1,5 +1,13 @@
-import { encodeHeartbeat, encodeSendHeaderV2, RequestCode, SysFlag } from '@ledgermq/protocol';
-import { CLIENT_LANGUAGE, CLIENT_PROTOCOL, grpcSenderOf, SHARES_ID } from '@ledgermq/protocol/internal';
+import {
+  CLIENT_LANGUAGE,
+  CLIENT_PROTOCOL,
+  encodeHeartbeat,
+  encodeSendHeaderV2,
+  grpcSenderOf,
+  RequestCode,
+  SHARES_ID,
+  SysFlag,
+} from '@ledgermq/protocol';
 import test from 'ava';
 import { sendHeader } from '../server-fixture.ts';
 import { World } from './world.ts';

@@ -1,5 +1,4 @@
-import { encodeSendHeaderV2, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeAccessRefusal } from '@ledgermq/protocol/internal';
+import { decodeAccessRefusal, encodeSendHeaderV2, type RemotingCommand } from '@ledgermq/protocol';
 import { ServedCluster, type TestClient } from '../conformance/served-cluster.ts';
 import { sendHeader } from '../server-fixture.ts';
 import { json } from './request-samples.ts';

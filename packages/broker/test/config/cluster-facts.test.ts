@@ -1,7 +1,7 @@
 import { ManualClock } from '@ledgermq/harness';
 import { silentLogger } from '@ledgermq/platform';
 import { configurationOf } from '@ledgermq/raft';
-import { fittedToDisk } from '@ledgermq/settings/internal';
+import { fittedToDisk } from '@ledgermq/settings';
 import { MemoryDisk } from '@ledgermq/store/testing';
 import test from 'ava';
 import * as fc from 'fast-check';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { Action, createUser, decide, demandsOf, parseResource } from '@ledgermq/access/internal';
-import { brokerRequest } from '@ledgermq/protocol/internal';
+import { Action, createUser, decide, demandsOf, parseResource } from '@ledgermq/access';
+import { brokerRequest } from '@ledgermq/protocol';
 import { printableSettings } from '@ledgermq/settings';
 import test from 'ava';
 import { readPlainAcl, type PlainAcl } from '../../src/config/plain-acl.ts';

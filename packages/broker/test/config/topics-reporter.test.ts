@@ -1,7 +1,6 @@
 import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
-import type { TopicConfig } from '@ledgermq/protocol';
-import { shareInDigest } from '@ledgermq/protocol/internal';
+import { shareInDigest, type TopicConfig } from '@ledgermq/protocol';
 import { TopicsReporter, type TopicsReporterPorts } from '../../src/cluster/topics-reporter.ts';
 import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 

@@ -1,7 +1,6 @@
 import test from 'ava';
-import { isAdministrative } from '@ledgermq/access/internal';
-import { RequestCode, type RemotingCommand } from '@ledgermq/protocol';
-import { BROKER_REQUESTS, type Credentials } from '@ledgermq/protocol/internal';
+import { isAdministrative } from '@ledgermq/access';
+import { BROKER_REQUESTS, RequestCode, type Credentials, type RemotingCommand } from '@ledgermq/protocol';
 import { json, samples, topicFields } from '../access/request-samples.ts';
 import { CHANGING_REQUESTS, CHECKS, done, type Request } from './changing-requests.ts';
 import { ServedCluster } from './served-cluster.ts';

@@ -4,12 +4,14 @@ import {
   encodeBatch,
   encodeEndTransactionHeader,
   encodeSendHeaderV2,
+  MOVED_MESSAGES,
+  RELEASED_MESSAGES,
   RequestCode,
   SystemTopic,
+  TAKEN_TIMERS,
   type RemotingCommand,
   type SendHeader,
 } from '@ledgermq/protocol';
-import { MOVED_MESSAGES, RELEASED_MESSAGES, TAKEN_TIMERS } from '@ledgermq/protocol/internal';
 import type { GroupPort } from '../../src/replica/group-port.ts';
 import { sendHeader } from '../server-fixture.ts';
 import { definition, deleteSchedule, moveSchedule, output, putSchedule, steps } from './job-samples.ts';

@@ -1,13 +1,16 @@
 import test from 'ava';
 import {
+  CLIENT_LANGUAGE,
+  CLIENT_PROTOCOL,
   CommandFlag,
   createRequest,
   encodeHeartbeat,
+  grpcSenderOf,
   RequestCode,
+  SHARES_ID,
   SysFlag,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { CLIENT_LANGUAGE, CLIENT_PROTOCOL, grpcSenderOf, SHARES_ID } from '@ledgermq/protocol/internal';
 import {
   ask,
   askAt,

@@ -1,12 +1,15 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
 import * as fc from 'fast-check';
-import { CommandFlag, decodeProperties, readRecords, type MessageRecord } from '@ledgermq/protocol';
 import {
+  CommandFlag,
+  decodeProperties,
   DELETED_AT_ONCE_MAX,
   encodeDeleteLettersHeader,
   FAILURE_TEXT_MAX,
-} from '@ledgermq/protocol/internal';
+  readRecords,
+  type MessageRecord,
+} from '@ledgermq/protocol';
 import { BLOCK_OFFSETS, DeletedLetterTable } from '../../src/machine/tables/deleted-letters.ts';
 import {
   ownPropertyBytes,

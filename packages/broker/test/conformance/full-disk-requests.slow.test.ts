@@ -1,6 +1,10 @@
 import test from 'ava';
-import { ResponseCode } from '@ledgermq/protocol';
-import { decodeReceivedMessages, decodeSettleResults, decodeStepResults } from '@ledgermq/protocol/internal';
+import {
+  decodeReceivedMessages,
+  decodeSettleResults,
+  decodeStepResults,
+  ResponseCode,
+} from '@ledgermq/protocol';
 import { diskGuardDefaults } from '../../src/replica/storage/disk-guard.ts';
 import { ask, CHANGING_REQUESTS, CHECKS } from './changing-requests.ts';
 import { output, steps } from './job-samples.ts';

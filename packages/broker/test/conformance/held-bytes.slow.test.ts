@@ -2,11 +2,12 @@ import test from 'ava';
 import {
   CommandFlag,
   createRequest,
+  decodeReceivedMessages,
   encodeSendHeaderV2,
   RequestCode,
+  type NodeReport,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { decodeReceivedMessages, type NodeReport } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
 import { ask, done } from './changing-requests.ts';
 import { receive, settle } from './lease-samples.ts';

@@ -2,12 +2,12 @@ import test from 'ava';
 import {
   CommandFlag,
   createRequest,
+  earlierAttemptsFlag,
   encodeSendHeaderV2,
   RequestCode,
   ResponseCode,
   SysFlag,
 } from '@ledgermq/protocol';
-import { earlierAttemptsFlag } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
 import { ServedCluster, type TestClient } from './served-cluster.ts';
 

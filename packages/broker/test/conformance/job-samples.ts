@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer';
-import { encodeProperties, RequestCode } from '@ledgermq/protocol';
 import {
+  encodeProperties,
   encodeStepHeader,
   encodeSteps,
+  RequestCode,
   SCHEDULE_CHANGE,
   SCHEDULE_MOVE,
   type ScheduleChange,
@@ -10,7 +11,7 @@ import {
   type ScheduleMove,
   type Step,
   type StepOutput,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { LeaseRequest } from './lease-samples.ts';
 
 // Requests for steps, schedules and attributes. By default they concern the group g, the topic T and its schedule s.

@@ -1,12 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { RequestCode } from '@ledgermq/protocol';
 import {
   encodeReceiveHeader,
   encodeSettleHeader,
   encodeSettlements,
+  RequestCode,
   type ReceiveHeader,
   type Settlement,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { json } from '../access/request-samples.ts';
 
 // Requests of the group g in the topic T. Those of POP are written as RocketMQ's client for Java sends them.

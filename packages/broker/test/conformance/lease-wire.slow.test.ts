@@ -2,18 +2,16 @@ import test from 'ava';
 import {
   CommandFlag,
   decodeConsumeStats,
-  readRecords,
-  RequestCode,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
   decodeGroupQueues,
   decodeReceivedMessages,
   decodeSettleResults,
   IF_RECEIVING,
+  readRecords,
+  RequestCode,
   type HeldQueue,
   type Lease,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { heartbeatBody, json } from '../access/request-samples.ts';
 import { outcomeOf, World } from '../access/world.ts';
 import { ask, askAt, done, post, setting } from './changing-requests.ts';

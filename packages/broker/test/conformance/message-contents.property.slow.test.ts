@@ -3,14 +3,15 @@ import assert from 'node:assert/strict';
 import test from 'ava';
 import * as fc from 'fast-check';
 import {
+  DeadLetterFailure,
   decodeProperties,
   MessageProperty,
   PROPERTIES_BYTES_MAX,
   SysFlag,
   SystemTopic,
+  type MessageRecord,
+  type RemotingCommand,
 } from '@ledgermq/protocol';
-import { DeadLetterFailure } from '@ledgermq/protocol/internal';
-import type { MessageRecord, RemotingCommand } from '@ledgermq/protocol';
 import {
   RESERVED_BYTES,
   rewriteProperties,

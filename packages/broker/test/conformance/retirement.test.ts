@@ -1,6 +1,5 @@
 import test from 'ava';
-import { decodeProperties, readRecords, RequestCode } from '@ledgermq/protocol';
-import { MOVED_MESSAGES } from '@ledgermq/protocol/internal';
+import { decodeProperties, MOVED_MESSAGES, readRecords, RequestCode } from '@ledgermq/protocol';
 import { pullFields } from '../server-fixture.ts';
 import { accept, ask, close, done, recall, release, send, sendBack, TAKE } from './changing-requests.ts';
 import { ServedCluster } from './served-cluster.ts';

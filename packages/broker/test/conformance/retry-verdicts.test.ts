@@ -6,10 +6,13 @@ import {
   DeadLetterResend,
   encodeBatch,
   encodeSendHeaderV2,
+  isUnknownOutcome,
+  RELAY_NOTE_FLAG,
   RequestCode,
+  withRelayNote,
+  type RemotingCommand,
+  type SendHeader,
 } from '@ledgermq/protocol';
-import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
-import { isUnknownOutcome, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
 import { ServedCluster, type TestClient } from './served-cluster.ts';
 

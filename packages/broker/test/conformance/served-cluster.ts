@@ -1,9 +1,16 @@
 import { Buffer } from 'node:buffer';
-import { AuditLog, RefusalLog, type RefusedRequest } from '@ledgermq/access/internal';
+import { AuditLog, RefusalLog, type RefusedRequest } from '@ledgermq/access';
 import { silentLogger } from '@ledgermq/platform';
-import { createRequest, encodeSendHeaderV2, readRecords } from '@ledgermq/protocol';
-import type { MessageRecord, RemotingCommand, SendHeader } from '@ledgermq/protocol';
-import { signCommand, type Credentials } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  encodeSendHeaderV2,
+  readRecords,
+  signCommand,
+  type Credentials,
+  type MessageRecord,
+  type RemotingCommand,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import { ConnectionError, MemoryBudget } from '@ledgermq/protocol/net';
 import type { SiblingGroups } from '../../src/service/common/sibling-groups.ts';
 import { ColdReadThrottle } from '../../src/service/pull/cold-read-throttle.ts';

@@ -1,7 +1,13 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import { encodeHeartbeat, readRecords, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeReceivedMessages, type ReceivedMessage } from '@ledgermq/protocol/internal';
+import {
+  decodeReceivedMessages,
+  encodeHeartbeat,
+  readRecords,
+  ResponseCode,
+  type ReceivedMessage,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { pullFields } from '../server-fixture.ts';
 import { receive, settle, type LeaseRequest } from './lease-samples.ts';
 import { testRoles, type Start } from './master-roles.ts';

@@ -1,6 +1,10 @@
 import test from 'ava';
-import { defaultSubscriptionGroup, RequestCode } from '@ledgermq/protocol';
-import { decodeGroupSummaries, decodeNodeReport } from '@ledgermq/protocol/internal';
+import {
+  decodeGroupSummaries,
+  decodeNodeReport,
+  defaultSubscriptionGroup,
+  RequestCode,
+} from '@ledgermq/protocol';
 import type { Command } from '../../src/machine/command.ts';
 import { Subject } from '../machine/machine-subject.ts';
 import { putTopic, topicConfig } from '../machine/machine-world.ts';

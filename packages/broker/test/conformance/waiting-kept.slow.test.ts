@@ -1,6 +1,6 @@
 import { join } from 'node:path/posix';
 import test from 'ava';
-import { decodeReceivedMessages } from '@ledgermq/protocol/internal';
+import { decodeReceivedMessages } from '@ledgermq/protocol';
 import { diskGuardDefaults } from '../../src/replica/storage/disk-guard.ts';
 import { DIRECTORY, type Member } from '../replica-cluster.ts';
 import { ask } from './changing-requests.ts';

@@ -1,24 +1,22 @@
 import { Buffer } from 'node:buffer';
 import {
   decodeProperties,
+  decodeReceivedMessages,
+  decodeSettleResults,
+  decodeStepResults,
   encodeBatch,
   encodeSendHeaderV2,
   readRecord,
   RequestCode,
   type MessageRecord,
-  type RemotingCommand,
-  type SendHeader,
-} from '@ledgermq/protocol';
-import {
-  decodeReceivedMessages,
-  decodeSettleResults,
-  decodeStepResults,
   type ReceivedMessage,
   type ReceiveHeader,
+  type RemotingCommand,
+  type SendHeader,
   type Settlement,
   type Step,
   type StepResult,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Tables } from '../../src/machine/tables.ts';
 import type { Proposer } from '../../src/replica/propose/proposer.ts';
 import { ask, done, post, putTopic, type Request } from '../conformance/changing-requests.ts';

@@ -1,6 +1,5 @@
 import test from 'ava';
-import { RequestCode } from '@ledgermq/protocol';
-import { decodeReceivedMessages } from '@ledgermq/protocol/internal';
+import { decodeReceivedMessages, RequestCode } from '@ledgermq/protocol';
 import { groupAttributes } from '../conformance/job-samples.ts';
 import { pop, receive } from '../conformance/lease-samples.ts';
 import { pullFields } from '../server-fixture.ts';

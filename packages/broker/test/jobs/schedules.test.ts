@@ -1,12 +1,12 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import { RequestCode } from '@ledgermq/protocol';
 import {
+  RequestCode,
   SCHEDULE_PAGE,
   type ScheduleDefinition,
   type SchedulePage,
   type StoredSchedule,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { close, putTopic, type Request } from '../conformance/changing-requests.ts';
 import {
   definition,

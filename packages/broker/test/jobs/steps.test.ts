@@ -1,12 +1,13 @@
 import test from 'ava';
-import { RequestCode, SystemTopic } from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
   decodeStepResults,
+  RequestCode,
+  SystemTopic,
   type ReceivedMessage,
   type Step,
   type StepOutput,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { World } from '../access/world.ts';
 import { close, putTopic } from '../conformance/changing-requests.ts';
 import { groupAttributes, output, steps } from '../conformance/job-samples.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { runAtOnce } from '@ledgermq/platform/internal';
+import { runAtOnce } from '@ledgermq/platform';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
 import { ClaimedCopies } from '../../src/machine/retries/claimed-copies.ts';
 import { attemptKeyOf, LatestAttempts } from '../../src/machine/retries/latest-attempts.ts';

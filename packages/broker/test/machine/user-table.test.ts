@@ -1,4 +1,4 @@
-import type { UserRecord } from '@ledgermq/access/internal';
+import type { UserRecord } from '@ledgermq/access';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { decodeCommandBatch, encodeCommandBatch, type CommandOf } from '../../src/machine/command.ts';

@@ -4,10 +4,11 @@ import {
   defaultSubscriptionGroup,
   encodeSubscriptionGroup,
   RequestCode,
+  SCHEDULE_CHANGE,
+  SCHEDULE_MOVE,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { SCHEDULE_CHANGE, SCHEDULE_MOVE } from '@ledgermq/protocol/internal';
-import { SampledMetrics } from '@ledgermq/metrics/internal';
+import { SampledMetrics } from '@ledgermq/metrics';
 import type { MeasuredGroup } from '../../src/metrics/measured-group.ts';
 import { addMessageMetrics } from '../../src/metrics/message-metrics.ts';
 import { PacedValue, WAIT_MS_MAX } from '../../src/metrics/paced-value.ts';

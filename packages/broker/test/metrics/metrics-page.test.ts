@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
-import { PAGE_PAUSE_MS } from '@ledgermq/metrics/internal';
+import { PAGE_PAUSE_MS } from '@ledgermq/metrics';
 import { ClientCounters } from '../../src/metrics/client-counters.ts';
 import { MetricsPage } from '../../src/metrics/metrics-page.ts';
 import { StoreCounters } from '../../src/metrics/store-counters.ts';

@@ -1,14 +1,15 @@
 import { Buffer } from 'node:buffer';
 import {
   createOffsetMsgId,
-  RequestCode,
+  decodeJourney,
   encodeHeartbeat,
   encodeSendHeaderV2,
+  GROUP_STARTED_AT,
   readRecords,
+  RequestCode,
   tagSubscription,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { decodeJourney, GROUP_STARTED_AT } from '@ledgermq/protocol/internal';
 import { pullFields, sendHeader } from '../server-fixture.ts';
 import type { Operator } from './operator.ts';
 import type { Producer } from './producer.ts';

@@ -1,4 +1,3 @@
-import { RequestCode } from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
   decodeSettleResults,
@@ -6,9 +5,10 @@ import {
   encodeReceiveHeader,
   encodeSettleHeader,
   encodeSettlements,
+  RequestCode,
   type ReceivedMessage,
   type Settlement,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { groupAttributes, steps } from '../conformance/job-samples.ts';
 import { Limits } from './limits.ts';
 import type { Operator } from './operator.ts';

@@ -1,6 +1,14 @@
 import { Buffer } from 'node:buffer';
-import { readRecords, RequestCode, SystemTopic, type MessageRecord } from '@ledgermq/protocol';
-import { KEY_GUARD_STATUS, KEY_PARTNERS, MOVED_MESSAGES, TAKEN_TIMERS } from '@ledgermq/protocol/internal';
+import {
+  KEY_GUARD_STATUS,
+  KEY_PARTNERS,
+  MOVED_MESSAGES,
+  readRecords,
+  RequestCode,
+  SystemTopic,
+  TAKEN_TIMERS,
+  type MessageRecord,
+} from '@ledgermq/protocol';
 import { close, release, TAKE } from '../conformance/changing-requests.ts';
 import { pullFields } from '../server-fixture.ts';
 import { expect, type ReferenceModel } from './reference-model.ts';

@@ -9,8 +9,8 @@ import {
   readRecord,
   type MessageRecord,
   type RemotingCommand,
+  type StepOutput,
 } from '@ledgermq/protocol';
-import type { StepOutput } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
 import type { Operator } from './operator.ts';
 import { expect, idOf, type Content, type Delivery, type ReferenceModel } from './reference-model.ts';

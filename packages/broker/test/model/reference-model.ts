@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { MessageRecord } from '@ledgermq/protocol';
-import type { OffsetJump } from '@ledgermq/protocol/internal';
+import type { MessageRecord, OffsetJump } from '@ledgermq/protocol';
 
 const QUEUES_MAX = 8;
 

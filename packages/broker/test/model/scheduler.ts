@@ -1,5 +1,4 @@
-import { decodeProperties, type MessageRecord } from '@ledgermq/protocol';
-import { SCHEDULE_PAGE, type ScheduleChange } from '@ledgermq/protocol/internal';
+import { decodeProperties, SCHEDULE_PAGE, type MessageRecord, type ScheduleChange } from '@ledgermq/protocol';
 import {
   definition,
   deleteSchedule,

@@ -1,14 +1,14 @@
-import { checkFates, type HandlerCall, type Period } from '@ledgermq/checker/internal';
-import { RequestCode } from '@ledgermq/protocol';
+import { checkFates, type HandlerCall, type Period } from '@ledgermq/checker';
 import {
   decodeReceivedMessages,
   decodeSettleResults,
   encodeReceiveHeader,
   encodeSettleHeader,
   encodeSettlements,
+  RequestCode,
   type ReceivedMessage,
   type Settlement,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Operator } from './operator.ts';
 import type { Producer } from './producer.ts';
 import { expect, idOf, Violation, type Content, type ReferenceModel } from './reference-model.ts';

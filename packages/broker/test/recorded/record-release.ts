@@ -19,17 +19,15 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   createRequest,
+  decodeReceivedMessages,
   encodeLockQueues,
+  encodeReceiveHeader,
   encodeSendHeaderV2,
+  encodeSettlements,
   RequestCode,
+  SCHEDULE_CHANGE,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import {
-  decodeReceivedMessages,
-  encodeReceiveHeader,
-  encodeSettlements,
-  SCHEDULE_CHANGE,
-} from '@ledgermq/protocol/internal';
 import { CONNECTION_DEFAULTS, connect, freePorts, type Connection } from '@ledgermq/protocol/net';
 import { sendHeader } from '../server-fixture.ts';
 import { filesIn, writeRelease, type RecordedLease } from './release-directory.ts';

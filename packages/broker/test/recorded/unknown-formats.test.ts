@@ -2,8 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
-import { NodeDisk } from '@ledgermq/store';
-import { requireKnownFormats } from '@ledgermq/store/internal';
+import { NodeDisk, requireKnownFormats } from '@ledgermq/store';
 import { realGroup } from '../damage/real-group.ts';
 import { digestsIn, findingsIn, unpackRelease } from './release-directory.ts';
 

@@ -1,10 +1,8 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
 import * as fc from 'fast-check';
-import { createRequest, encodeSendHeaderV2 } from '@ledgermq/protocol';
-import type { Frame } from '@ledgermq/protocol';
+import { BROKER_REQUESTS, createRequest, encodeSendHeaderV2, type Frame } from '@ledgermq/protocol';
 import { changeInvisibleTime, receive } from '../conformance/lease-samples.ts';
-import { BROKER_REQUESTS } from '@ledgermq/protocol/internal';
 import { pullFields, sendHeader, withTopic, type ServerFixture } from '../server-fixture.ts';
 import { RecordingConnection, framesOf } from '../recording-connection.ts';
 

@@ -1,8 +1,14 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
-import { createResponse, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { KEY_QUESTION, type KeyAnswer, type KeyQuestion } from '@ledgermq/protocol/internal';
+import {
+  createResponse,
+  KEY_QUESTION,
+  RequestCode,
+  ResponseCode,
+  type KeyAnswer,
+  type KeyQuestion,
+} from '@ledgermq/protocol';
 import { GroupRequests } from '../../src/remoting/group-requests.ts';
 import { decodeKeyAnswer, encodeKeyAnswer } from '../../src/remoting/key-answers.ts';
 import { GONE } from '../../src/service/keys/other-groups.ts';

@@ -1,6 +1,5 @@
 import test from 'ava';
-import { encodeSendHeaderV2, SysFlag } from '@ledgermq/protocol';
-import { CLIENT_EPOCH, STALE_EPOCH } from '@ledgermq/protocol/internal';
+import { CLIENT_EPOCH, encodeSendHeaderV2, STALE_EPOCH, SysFlag } from '@ledgermq/protocol';
 import { pullFields, sendHeader, withTopic } from '../server-fixture.ts';
 
 const QUEUE = { consumerGroup: 'g', topic: 'T', queueId: '0' };

@@ -1,6 +1,6 @@
 import { ManualClock } from '@ledgermq/harness';
 import type { Logger } from '@ledgermq/platform';
-import { copyFaultOf, isStalled } from '@ledgermq/protocol/internal';
+import { copyFaultOf, isStalled } from '@ledgermq/protocol';
 import test from 'ava';
 import { StallWatch, type StallWatchPorts } from '../../src/replica/membership/stall-watch.ts';
 

@@ -1,6 +1,5 @@
-import { SuspendedTime } from '@ledgermq/platform/internal/program';
-import { RequestCode } from '@ledgermq/protocol';
-import { decodeJourney, decodeNodeReport } from '@ledgermq/protocol/internal';
+import { SuspendedTime } from '@ledgermq/platform/program';
+import { decodeJourney, decodeNodeReport, RequestCode } from '@ledgermq/protocol';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { TimeKeeper } from '../../src/replica/time-keeper.ts';

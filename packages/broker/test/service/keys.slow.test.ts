@@ -1,6 +1,5 @@
 import test from 'ava';
-import { plainTopic, SysFlag } from '@ledgermq/protocol';
-import { layoutInRemark, type KeyAnswer } from '@ledgermq/protocol/internal';
+import { layoutInRemark, plainTopic, SysFlag, type KeyAnswer } from '@ledgermq/protocol';
 import type { KeyEpochs } from '../../src/machine/tables/key-epochs.ts';
 import { GUARD_MS } from '../../src/service/keys/key-guard.ts';
 import { GONE } from '../../src/service/keys/other-groups.ts';

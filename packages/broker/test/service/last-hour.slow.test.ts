@@ -1,6 +1,5 @@
 import { ManualClock } from '@ledgermq/harness';
-import { RequestCode } from '@ledgermq/protocol';
-import { decodeTrafficPoints, TRAFFIC_STEP_MS, type TrafficPoint } from '@ledgermq/protocol/internal';
+import { decodeTrafficPoints, RequestCode, TRAFFIC_STEP_MS, type TrafficPoint } from '@ledgermq/protocol';
 import test from 'ava';
 import type { GroupPort } from '../../src/replica/group-port.ts';
 import { LastHour } from '../../src/service/history/last-hour.ts';

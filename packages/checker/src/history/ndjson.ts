@@ -1,4 +1,4 @@
-import { decodeText } from '@ledgermq/platform/internal';
+import { decodeText } from '@ledgermq/platform';
 import { CheckerError, type CheckerErrorCode } from '../errors.ts';
 import { parseRecord, type HistoryRecord } from './record.ts';
 

@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import type { Operation } from '../history/operation.ts';
 import type { HistoryRecord } from '../history/record.ts';
 

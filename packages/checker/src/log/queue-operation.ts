@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { type Operation, type Outcome, invalidValue } from '../history/operation.ts';
 import { isCount } from '../history/record.ts';
 import { parsePlacedIds, type PlacedId } from '../history/final-log.ts';

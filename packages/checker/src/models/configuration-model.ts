@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { type Operation, invalidValue } from '../history/operation.ts';
 import { partitionBy, type Model, type Step } from '../linearizability/model.ts';
 

@@ -1,4 +1,4 @@
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import type { Finding } from '../checks/findings.ts';
 import type { History } from '../history/history.ts';
 import type { Anomaly, AnomalyType } from '../log/anomaly.ts';

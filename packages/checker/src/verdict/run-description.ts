@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { CheckerError } from '../errors.ts';
 import { WORKLOADS, type Workload } from '../history/workload.ts';
 

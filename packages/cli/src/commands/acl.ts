@@ -12,7 +12,7 @@ import {
   resourceText,
   topicDemands,
   type PolicyEntry,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import {
   decisionText,
   execute,
@@ -23,7 +23,7 @@ import {
   userWithPolicies,
   type AclTask,
   type Change,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { InvalidArgumentError } from 'commander';
 import { isIP } from 'node:net';

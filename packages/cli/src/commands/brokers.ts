@@ -12,10 +12,10 @@ import {
   type RetireChoice,
   type ScalingAccess,
   type TopicChoice,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
-import { countText } from '@ledgermq/platform/internal';
-import { isHostPort, type BrokerGroupView } from '@ledgermq/protocol/internal';
+import { countText } from '@ledgermq/platform';
+import { isHostPort, type BrokerGroupView } from '@ledgermq/protocol';
 import { InvalidArgumentError, Option } from 'commander';
 import { duration, positiveNumber } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';

@@ -1,4 +1,4 @@
-import { mentions, recentChanges, type ClusterChange } from '@ledgermq/admin/internal';
+import { mentions, recentChanges, type ClusterChange } from '@ledgermq/admin';
 import { type Administration } from '@ledgermq/client/internal';
 import { limitOption } from '../options/common-options.ts';
 import { warn } from '../screen/output.ts';

@@ -1,4 +1,4 @@
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 import {
   ANOMALY_TYPES,
   CheckerError,

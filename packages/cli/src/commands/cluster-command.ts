@@ -1,4 +1,4 @@
-import { onlyClusterOf, parseAddresses } from '@ledgermq/admin/internal';
+import { onlyClusterOf, parseAddresses } from '@ledgermq/admin';
 import { Administration, type BrokerSelection, type Cluster } from '@ledgermq/client/internal';
 import { Command, Option } from 'commander';
 import { examples, groupOption, jsonOption, topicOption, yesOption } from '../options/common-options.ts';

@@ -1,5 +1,5 @@
 import type { RootCommand } from '@bomb.sh/tab';
-import { parseAddresses } from '@ledgermq/admin/internal';
+import { parseAddresses } from '@ledgermq/admin';
 import { Administration } from '@ledgermq/client/internal';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -1,9 +1,9 @@
 import { asError } from '@ledgermq/client/internal';
-import { consoleForSockets, Problem, type ProcessTable, type Supervisor } from '@ledgermq/console/internal';
+import { consoleForSockets, Problem, type ProcessTable, type Supervisor } from '@ledgermq/console';
 import { writeFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import process from 'node:process';
-import { usableMemory } from '@ledgermq/platform/internal/program';
+import { usableMemory } from '@ledgermq/platform/program';
 import { portsOf } from '../options/security-options.ts';
 
 /** The argument with which `up` starts the process of its console. */

@@ -1,12 +1,10 @@
-import { CommandError, parseAddresses, UsageError } from '@ledgermq/admin/internal';
+import { CommandError, parseAddresses, UsageError } from '@ledgermq/admin';
 import { asError } from '@ledgermq/client/internal';
-import { protobufTypes, startConsole } from '@ledgermq/console/internal';
-import type { ConsoleOptions, ConsoleServer } from '@ledgermq/console/internal';
-import { shellWord } from '@ledgermq/platform/internal';
-import { usableMemory } from '@ledgermq/platform/internal/program';
-import { isHostPort, splitHostPort } from '@ledgermq/protocol/internal';
-import { isToken, TOKEN_FORM } from '@ledgermq/settings';
-import { readTextFile, watchedCertificates } from '@ledgermq/settings/internal';
+import { protobufTypes, startConsole, type ConsoleOptions, type ConsoleServer } from '@ledgermq/console';
+import { shellWord } from '@ledgermq/platform';
+import { usableMemory } from '@ledgermq/platform/program';
+import { isHostPort, splitHostPort } from '@ledgermq/protocol';
+import { isToken, readTextFile, TOKEN_FORM, watchedCertificates } from '@ledgermq/settings';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { readFile } from 'node:fs/promises';
 import process from 'node:process';

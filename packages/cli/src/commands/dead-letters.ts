@@ -7,7 +7,7 @@ import {
   UsageError,
   type Progress,
   type ResendCounts,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import {
   failedAt,
   failureLine,
@@ -23,7 +23,7 @@ import {
   type ResendResult,
 } from '@ledgermq/client/internal';
 import { InvalidArgumentError } from 'commander';
-import { countOf, countText, durationText } from '@ledgermq/platform/internal';
+import { countOf, countText, durationText } from '@ledgermq/platform';
 import { DLQ_TOPIC_PREFIX, dlqTopicOf } from '@ledgermq/protocol';
 import { groupOption, limitOption } from '../options/common-options.ts';
 import { momentOption, positiveNumber, requiredName } from '../options/values.ts';

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { ErrorTally } from '../failover-demo/error-tally.ts';
 import type { LedgerSummary } from '../failover-demo/ledger.ts';
 import { Workload } from '../failover-demo/workload.ts';

@@ -6,11 +6,11 @@ import {
   SEVERITIES,
   type Diagnosis,
   type Severity,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { Option } from 'commander';
 import process from 'node:process';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { duration } from '../options/values.ts';
 import { printFindings } from '../screen/findings.ts';
 import { print } from '../screen/output.ts';

@@ -1,7 +1,7 @@
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 import { AccessDeniedException, Gaps, concurrently, type Administration } from '@ledgermq/client/internal';
 import type { Explanation } from '@ledgermq/client';
-import { printable } from '@ledgermq/platform/internal';
+import { printable } from '@ledgermq/platform';
 import { groupOption, topicOption } from '../options/common-options.ts';
 import { print, warn } from '../screen/output.ts';
 import { printJson } from '../screen/results.ts';

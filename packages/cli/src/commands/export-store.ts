@@ -1,17 +1,12 @@
-import { messageJson, UsageError } from '@ledgermq/admin/internal';
+import { messageJson, UsageError } from '@ledgermq/admin';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
-import {
-  exportReplica,
-  likelyHolderOf,
-  replicaDirectories,
-  type ExportedMessage,
-} from '@ledgermq/broker/internal';
+import { exportReplica, likelyHolderOf, replicaDirectories, type ExportedMessage } from '@ledgermq/broker';
 import { storedMessage } from '@ledgermq/client/internal';
-import { countOf, countText } from '@ledgermq/platform/internal';
+import { countOf, countText } from '@ledgermq/platform';
 import { warn } from '../screen/output.ts';
 import { printMessageJson } from '../screen/message-text.ts';
 

@@ -10,10 +10,9 @@ import {
   type GroupUpdate,
   type LimitChange,
   type Rate,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { concurrently, type Administration, type BrokerSelection } from '@ledgermq/client/internal';
-import type { RetryPolicy } from '@ledgermq/protocol';
-import { GROUP_OPTIONS } from '@ledgermq/protocol/internal';
+import { GROUP_OPTIONS, type RetryPolicy } from '@ledgermq/protocol';
 import { Option } from 'commander';
 import { addAttributeFlags, attributeChanges } from '../options/attributes.ts';
 import { topicOption } from '../options/common-options.ts';

@@ -1,7 +1,12 @@
-import { withPriorities } from '@ledgermq/admin/internal';
-import { mapConcurrently, throughRetirement } from '@ledgermq/client/internal';
-import type { Administration, QueueProgress, TopicProgress } from '@ledgermq/client/internal';
-import { countText, durationText } from '@ledgermq/platform/internal';
+import { withPriorities } from '@ledgermq/admin';
+import {
+  mapConcurrently,
+  throughRetirement,
+  type Administration,
+  type QueueProgress,
+  type TopicProgress,
+} from '@ledgermq/client/internal';
+import { countText, durationText } from '@ledgermq/platform';
 import { groupOption, topicOption } from '../options/common-options.ts';
 import { wholeNumber } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';

@@ -1,6 +1,6 @@
 import { asError } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
-import { NodeProcesses, Problem, type ConsoleServer } from '@ledgermq/console/internal';
+import { NodeProcesses, Problem, type ConsoleServer } from '@ledgermq/console';
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';

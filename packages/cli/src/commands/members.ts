@@ -5,10 +5,10 @@ import {
   UsageError,
   type AdminPortOptions,
   type MemberChoice,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import type { GroupMode } from '@ledgermq/cluster';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 import { parseNames } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';

@@ -1,4 +1,4 @@
-import { CommandError, messageJson, UsageError } from '@ledgermq/admin/internal';
+import { CommandError, messageJson, UsageError } from '@ledgermq/admin';
 import { FOUND_MAX, Gaps, type Administration, type StoredMessage } from '@ledgermq/client/internal';
 import { limitOption, topicOption } from '../options/common-options.ts';
 import { momentOption, requiredName } from '../options/values.ts';

@@ -20,11 +20,11 @@ import {
   type Direction,
   type MigrationState,
   type TopicCount,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { MQError, type Administration } from '@ledgermq/client/internal';
 import { Option } from 'commander';
 import process from 'node:process';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 import { openCluster } from '../options/security-options.ts';
 import { duration } from '../options/values.ts';
 import { print } from '../screen/output.ts';

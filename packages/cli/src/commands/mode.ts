@@ -1,4 +1,4 @@
-import { AdminPorts, changeMode, UsageError, type AdminPortOptions } from '@ledgermq/admin/internal';
+import { AdminPorts, changeMode, UsageError, type AdminPortOptions } from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { GROUP_MODES, type GroupMode } from '@ledgermq/cluster';
 import { Argument } from 'commander';

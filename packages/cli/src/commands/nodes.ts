@@ -14,7 +14,7 @@ import {
   type NodeAccess,
   type NodeRow,
   type NodeTask,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { parseNames } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';

@@ -1,4 +1,4 @@
-import { signalSelf } from '@ledgermq/platform/internal/program';
+import { signalSelf } from '@ledgermq/platform/program';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import process from 'node:process';

@@ -1,4 +1,4 @@
-import { AdminPorts, execute, promoteChange, type AdminPortOptions } from '@ledgermq/admin/internal';
+import { AdminPorts, execute, promoteChange, type AdminPortOptions } from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { confirm } from '../screen/confirmation.ts';
 import { warn } from '../screen/output.ts';

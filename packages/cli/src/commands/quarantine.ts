@@ -1,8 +1,8 @@
-import { UsageError } from '@ledgermq/admin/internal';
+import { UsageError } from '@ledgermq/admin';
 import { BrokerError, quarantinedIn, type QuarantinedPiece } from '@ledgermq/broker';
 import { rm, stat } from 'node:fs/promises';
 import { relative } from 'node:path';
-import { countOf, countText } from '@ledgermq/platform/internal';
+import { countOf, countText } from '@ledgermq/platform';
 import { confirm } from '../screen/confirmation.ts';
 import { printOutcome, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';

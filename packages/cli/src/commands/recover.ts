@@ -1,4 +1,4 @@
-import { AdminPorts, recoverChange, UsageError, type AdminPortOptions } from '@ledgermq/admin/internal';
+import { AdminPorts, recoverChange, UsageError, type AdminPortOptions } from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { runChange, type TaskOptions } from '../tasks/task.ts';
 import type { ClusterCommand } from './cluster-command.ts';

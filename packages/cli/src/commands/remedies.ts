@@ -1,5 +1,5 @@
-import { AccessError } from '@ledgermq/access/internal';
-import { CommandError, UsageError } from '@ledgermq/admin/internal';
+import { AccessError } from '@ledgermq/access';
+import { CommandError, UsageError } from '@ledgermq/admin';
 import {
   AccessDeniedException,
   MQError,
@@ -7,9 +7,8 @@ import {
   NotFoundError,
   type Cluster,
 } from '@ledgermq/client/internal';
-import { shellWord } from '@ledgermq/platform/internal';
-import { decodePropertiesText, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { shellWord } from '@ledgermq/platform';
+import { decodePropertiesText, RequestCode, ResponseCode, splitHostPort } from '@ledgermq/protocol';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 

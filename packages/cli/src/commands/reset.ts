@@ -1,17 +1,11 @@
-import {
-  execute,
-  resetGroup,
-  UsageError,
-  type DescribedTask,
-  type ResetFacts,
-} from '@ledgermq/admin/internal';
+import { execute, resetGroup, UsageError, type DescribedTask, type ResetFacts } from '@ledgermq/admin';
 import {
   readResetPosition,
   type Administration,
   type BrokerSelection,
   type QueueReset,
 } from '@ledgermq/client/internal';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 import { InvalidArgumentError } from 'commander';
 import { topicOption } from '../options/common-options.ts';
 import { wholeNumber } from '../options/values.ts';

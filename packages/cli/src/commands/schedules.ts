@@ -10,9 +10,9 @@ import {
   timingText,
   UsageError,
   type ScheduleSummary,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { asError, Gaps, type Administration } from '@ledgermq/client/internal';
-import { countText, durationArgument } from '@ledgermq/platform/internal';
+import { countText, durationArgument } from '@ledgermq/platform';
 import { Option } from 'commander';
 import { isUtf8 } from 'node:buffer';
 import { priorityOption, propertyOption } from '../options/common-options.ts';

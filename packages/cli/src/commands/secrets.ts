@@ -1,4 +1,4 @@
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 import { createDeploymentSecrets } from '@ledgermq/cluster';
 import type { Command } from 'commander';
 import { examples, jsonOption } from '../options/common-options.ts';

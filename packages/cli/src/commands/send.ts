@@ -1,9 +1,9 @@
-import { CommandError, UsageError } from '@ledgermq/admin/internal';
+import { CommandError, UsageError } from '@ledgermq/admin';
 import type { DefaultMQProducer, MessageInit, SendResult } from '@ledgermq/client';
 import { asError, type Administration } from '@ledgermq/client/internal';
 import { Option } from 'commander';
 import process from 'node:process';
-import { countOf, durationText } from '@ledgermq/platform/internal';
+import { countOf, durationText } from '@ledgermq/platform';
 import { messagesIn } from '../input/message-input.ts';
 import type { LineFormat } from '../input/message-line.ts';
 import { priorityOption, propertyOption, topicOption } from '../options/common-options.ts';

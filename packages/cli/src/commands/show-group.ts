@@ -12,19 +12,26 @@ import {
   subscribedQueues,
   withPriorities,
   type GroupQueue,
-} from '@ledgermq/admin/internal';
-import { brokersOf, mapConcurrently, MQError, problemOf } from '@ledgermq/client/internal';
-import type { Administration, Cluster } from '@ledgermq/client/internal';
-import { countOf, countText, durationText } from '@ledgermq/platform/internal';
-import type { ClientConnectionInfo, SubscriptionData } from '@ledgermq/protocol';
+} from '@ledgermq/admin';
+import {
+  brokersOf,
+  mapConcurrently,
+  MQError,
+  problemOf,
+  type Administration,
+  type Cluster,
+} from '@ledgermq/client/internal';
+import { countOf, countText, durationText } from '@ledgermq/platform';
 import {
   fromFields,
   givenOptions,
   GROUP_OPTIONS,
   missedInQueues,
   optionLabel,
+  type ClientConnectionInfo,
   type GivenOption,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionData,
+} from '@ledgermq/protocol';
 import process from 'node:process';
 import { retryDelaysText } from '../options/retry-delays.ts';
 import { printFindings } from '../screen/findings.ts';

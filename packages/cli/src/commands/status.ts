@@ -8,12 +8,17 @@ import {
   withGatewayConfirmed,
   withStartingNodes,
   worstFirst,
-} from '@ledgermq/admin/internal';
-import { brokerStates } from '@ledgermq/client/internal';
-import type { Administration, BrokerSelection, BrokerState } from '@ledgermq/client/internal';
-import type { ReplicaState, SetAsideMessage } from '@ledgermq/client/internal';
+} from '@ledgermq/admin';
+import {
+  brokerStates,
+  type Administration,
+  type BrokerSelection,
+  type BrokerState,
+  type ReplicaState,
+  type SetAsideMessage,
+} from '@ledgermq/client/internal';
 import process from 'node:process';
-import { countOf, countText, durationText } from '@ledgermq/platform/internal';
+import { countOf, countText, durationText } from '@ledgermq/platform';
 import { printFindings } from '../screen/findings.ts';
 import { print } from '../screen/output.ts';
 import { printJson } from '../screen/results.ts';

@@ -1,10 +1,4 @@
-import {
-  messageJson,
-  QueueFollower,
-  UsageError,
-  type FollowOptions,
-  type Rewind,
-} from '@ledgermq/admin/internal';
+import { messageJson, QueueFollower, UsageError, type FollowOptions, type Rewind } from '@ledgermq/admin';
 import {
   mapConcurrently,
   queueKey,

@@ -1,4 +1,4 @@
-import { CommandError, endWait } from '@ledgermq/admin/internal';
+import { CommandError, endWait } from '@ledgermq/admin';
 import {
   Gaps,
   concurrently,
@@ -6,7 +6,7 @@ import {
   sentTopicOf,
   type Administration,
 } from '@ledgermq/client/internal';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 import { limitOption } from '../options/common-options.ts';
 import { warn } from '../screen/output.ts';
 import { printResults } from '../screen/results.ts';

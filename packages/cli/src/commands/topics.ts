@@ -12,12 +12,16 @@ import {
   UsageError,
   type TopicFeatures,
   type TopicSettings,
-} from '@ledgermq/admin/internal';
-import { brokersOf, concurrently } from '@ledgermq/client/internal';
-import type { Administration, BrokerSelection, TopicOnBroker } from '@ledgermq/client/internal';
-import { countText, durationText } from '@ledgermq/platform/internal';
-import type { TopicQueueStats } from '@ledgermq/protocol';
-import { reserveTimeValue, TOPIC_OPTIONS } from '@ledgermq/protocol/internal';
+} from '@ledgermq/admin';
+import {
+  brokersOf,
+  concurrently,
+  type Administration,
+  type BrokerSelection,
+  type TopicOnBroker,
+} from '@ledgermq/client/internal';
+import { countText, durationText } from '@ledgermq/platform';
+import { reserveTimeValue, TOPIC_OPTIONS, type TopicQueueStats } from '@ledgermq/protocol';
 import { InvalidArgumentError } from 'commander';
 import { addAttributeFlags, attributeChanges } from '../options/attributes.ts';
 import { duration, positiveNumber, wholeNumber } from '../options/values.ts';

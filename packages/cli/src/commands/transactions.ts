@@ -1,4 +1,4 @@
-import { endWait, execute, type Change } from '@ledgermq/admin/internal';
+import { endWait, execute, type Change } from '@ledgermq/admin';
 import {
   mapConcurrently,
   MQError,
@@ -6,7 +6,7 @@ import {
   type Administration,
   type OpenTransaction,
 } from '@ledgermq/client/internal';
-import { countOf, countText, durationText, printable } from '@ledgermq/platform/internal';
+import { countOf, countText, durationText, printable } from '@ledgermq/platform';
 import { warn } from '../screen/output.ts';
 import { printOutcome, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';

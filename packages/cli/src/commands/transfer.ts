@@ -1,4 +1,4 @@
-import { AdminPorts, transferMaster, type AdminPortOptions } from '@ledgermq/admin/internal';
+import { AdminPorts, transferMaster, type AdminPortOptions } from '@ledgermq/admin';
 import type { Administration } from '@ledgermq/client/internal';
 import { runQuietly } from '../tasks/task.ts';
 import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';

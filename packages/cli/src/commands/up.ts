@@ -12,9 +12,9 @@ import {
   type ClusterLayout,
   type GroupMode,
 } from '@ledgermq/cluster';
-import { countOf, system } from '@ledgermq/platform/internal';
-import { memoryLimit } from '@ledgermq/platform/internal/program';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { countOf, system } from '@ledgermq/platform';
+import { memoryLimit } from '@ledgermq/platform/program';
+import { splitHostPort } from '@ledgermq/protocol';
 import { isPortFree } from '@ledgermq/protocol/net';
 import { Option, type Command } from 'commander';
 import { once } from 'node:events';

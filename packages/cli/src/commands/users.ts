@@ -1,4 +1,4 @@
-import { checkSecret, QUOTA_NAMES, type Quota } from '@ledgermq/access/internal';
+import { checkSecret, QUOTA_NAMES, type Quota } from '@ledgermq/access';
 import {
   addUser,
   CommandError,
@@ -9,16 +9,16 @@ import {
   updateUser,
   UsageError,
   type Change,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { MQError, type Administration } from '@ledgermq/client/internal';
-import type { UserInfo } from '@ledgermq/protocol/internal';
+import type { UserInfo } from '@ledgermq/protocol';
 import {
   credentialsText,
   newSecretKey,
   readCredentialsFile,
   readTextFile,
-} from '@ledgermq/settings/internal';
-import type { Keys } from '@ledgermq/settings/internal';
+  type Keys,
+} from '@ledgermq/settings';
 import { Option } from 'commander';
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { withoutLineEnd } from '../options/security-options.ts';

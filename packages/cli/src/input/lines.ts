@@ -1,5 +1,5 @@
-import { CommandError } from '@ledgermq/admin/internal';
-import { HAS_NUL, withoutMark } from '@ledgermq/platform/internal';
+import { CommandError } from '@ledgermq/admin';
+import { HAS_NUL, withoutMark } from '@ledgermq/platform';
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;

@@ -1,4 +1,4 @@
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 import type { MessageInit } from '@ledgermq/client';
 import { asError, messageFault } from '@ledgermq/client/internal';
 import { createReadStream, fstatSync, openSync } from 'node:fs';

@@ -1,8 +1,8 @@
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 import type { MessageInit } from '@ledgermq/client';
-import { decodeText } from '@ledgermq/platform/internal';
-import { JobProperty } from '@ledgermq/protocol/internal';
-import { readJson } from '@ledgermq/settings/internal';
+import { decodeText } from '@ledgermq/platform';
+import { JobProperty } from '@ledgermq/protocol';
+import { readJson } from '@ledgermq/settings';
 import type { Line } from './lines.ts';
 
 export type LineFormat = 'text' | 'json';

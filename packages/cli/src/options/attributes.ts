@@ -1,6 +1,12 @@
 // The flags for the options of topics and consumer groups, derived from the protocol's table of attributes.
-import { collectOptions, flagName, optionArgument } from '@ledgermq/protocol/internal';
-import type { OptionAttribute, OptionChanges, OptionTable } from '@ledgermq/protocol/internal';
+import {
+  collectOptions,
+  flagName,
+  optionArgument,
+  type OptionAttribute,
+  type OptionChanges,
+  type OptionTable,
+} from '@ledgermq/protocol';
 import { Option, type Command } from 'commander';
 import { duration, noneAsNull, orNone, positiveNumber, wholeNumber } from './values.ts';
 

@@ -1,4 +1,4 @@
-import type { Rate } from '@ledgermq/admin/internal';
+import type { Rate } from '@ledgermq/admin';
 import { InvalidArgumentError } from 'commander';
 import { duration } from './values.ts';
 

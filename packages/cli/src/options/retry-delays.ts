@@ -1,4 +1,4 @@
-import { durationArgument } from '@ledgermq/platform/internal';
+import { durationArgument } from '@ledgermq/platform';
 import { newRetryPolicyFault, type RetryPolicy } from '@ledgermq/protocol';
 import { InvalidArgumentError } from 'commander';
 import { duration } from './values.ts';

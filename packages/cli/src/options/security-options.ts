@@ -1,7 +1,7 @@
-import { UsageError } from '@ledgermq/admin/internal';
+import { UsageError } from '@ledgermq/admin';
 import { Cluster, portsWithTls } from '@ledgermq/client/internal';
-import { RenewableTls } from '@ledgermq/protocol/internal/tls';
-import { readCredentialsFile, watchedCertificates, type Keys } from '@ledgermq/settings/internal';
+import { RenewableTls } from '@ledgermq/protocol/tls';
+import { readCredentialsFile, watchedCertificates, type Keys } from '@ledgermq/settings';
 import { Option } from 'commander';
 import process from 'node:process';
 

@@ -1,5 +1,5 @@
-import { UsageError } from '@ledgermq/admin/internal';
-import { readMoment, UNITS_MS } from '@ledgermq/platform/internal';
+import { UsageError } from '@ledgermq/admin';
+import { readMoment, UNITS_MS } from '@ledgermq/platform';
 import { InvalidArgumentError } from 'commander';
 
 export function wholeNumber(text: string): number {

@@ -1,6 +1,6 @@
 import type { GroupMode, ReplicaStatus } from '@ledgermq/cluster';
 import { styleText } from 'node:util';
-import { countText } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform';
 import type { LocalGroup, LocalState } from './local-state.ts';
 
 /** Renders the state of a cluster as text: one row per broker group, one column per node. */

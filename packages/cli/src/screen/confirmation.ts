@@ -1,5 +1,5 @@
-import { CommandError, UsageError } from '@ledgermq/admin/internal';
-import { printable } from '@ledgermq/platform/internal';
+import { CommandError, UsageError } from '@ledgermq/admin';
+import { printable } from '@ledgermq/platform';
 import process from 'node:process';
 import { createInterface } from 'node:readline/promises';
 

@@ -1,5 +1,5 @@
-import type { Finding } from '@ledgermq/admin/internal';
-import { countText } from '@ledgermq/platform/internal';
+import type { Finding } from '@ledgermq/admin';
+import { countText } from '@ledgermq/platform';
 import { print } from './output.ts';
 
 /** Thousands of consumer groups may have the same problem. */

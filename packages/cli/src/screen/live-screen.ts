@@ -1,6 +1,6 @@
 import cliTruncate from 'cli-truncate';
 import type { Writable } from 'node:stream';
-import { printableLines } from '@ledgermq/platform/internal';
+import { printableLines } from '@ledgermq/platform';
 
 interface Screen extends Writable {
   readonly isTTY?: boolean;

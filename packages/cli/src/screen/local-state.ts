@@ -1,5 +1,5 @@
 import type { ClusterLayout, GroupMode, NodeStatus, ReplicaStatus } from '@ledgermq/cluster';
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 
 /** What the nodes of a layout know of their cluster, in which nodes and groups may have come and gone since it was laid out. */
 export interface LocalState {

@@ -1,8 +1,8 @@
-import { BodyText, jobFieldsOf, jsonPieces } from '@ledgermq/admin/internal';
+import { BodyText, jobFieldsOf, jsonPieces } from '@ledgermq/admin';
 import type { StoredMessage } from '@ledgermq/client/internal';
 import { isUtf8 } from 'node:buffer';
-import { countText } from '@ledgermq/platform/internal';
-import { JobProperty } from '@ledgermq/protocol/internal';
+import { countText } from '@ledgermq/platform';
+import { JobProperty } from '@ledgermq/protocol';
 import { print, printBody, printPieces } from './output.ts';
 import { printFields } from './results.ts';
 import { clockText, timeText } from './text.ts';

@@ -1,7 +1,7 @@
 // Commands write text only through this module and through tables, so that nothing from outside can control the terminal.
 import { fstatSync } from 'node:fs';
 import process from 'node:process';
-import { printable, printableLines } from '@ledgermq/platform/internal';
+import { printable, printableLines } from '@ledgermq/platform';
 
 /** Writes a line to standard output. */
 export function print(line: string = ''): void {

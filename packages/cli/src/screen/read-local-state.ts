@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { adminRequest, fetchClusterStatus, type ClusterLayout } from '@ledgermq/cluster';
-import { decodeClusterView, type ClusterView } from '@ledgermq/protocol/internal';
+import { decodeClusterView, type ClusterView } from '@ledgermq/protocol';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 import { localStateOf, type LocalState } from './local-state.ts';
 

@@ -2,7 +2,7 @@ import { createWriteStream } from 'node:fs';
 import { lstat, rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 
 /** Links and devices, such as /dev/stdout, stay. */
 export async function removeResult(file: string): Promise<void> {

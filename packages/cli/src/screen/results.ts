@@ -1,5 +1,5 @@
 import process from 'node:process';
-import { printable } from '@ledgermq/platform/internal';
+import { printable } from '@ledgermq/platform';
 import { print, warn } from './output.ts';
 import { printTable, type Column } from './table.ts';
 

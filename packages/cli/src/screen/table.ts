@@ -1,7 +1,7 @@
 import cliTruncate from 'cli-truncate';
 import { styleText } from 'node:util';
 import stringWidth from 'string-width';
-import { printable } from '@ledgermq/platform/internal';
+import { printable } from '@ledgermq/platform';
 import { timeAt, zoneMinutes, zoneText } from './text.ts';
 
 export interface Column<Row> {

@@ -1,11 +1,4 @@
-import {
-  execute,
-  type Change,
-  type Observer,
-  type Progress,
-  type Step,
-  type Task,
-} from '@ledgermq/admin/internal';
+import { execute, type Change, type Observer, type Progress, type Step, type Task } from '@ledgermq/admin';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { confirm } from '../screen/confirmation.ts';
 import { print, warn } from '../screen/output.ts';

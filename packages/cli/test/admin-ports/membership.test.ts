@@ -5,7 +5,7 @@ import {
   changeMembership,
   readSettledState,
   redundancyLost,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { FakeNode } from '../fake-node.ts';
 
 const three = { voters: ['n1', 'n2', 'n3'], learners: [] };

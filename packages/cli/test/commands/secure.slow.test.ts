@@ -4,8 +4,7 @@ import { AccessDeniedException, Consumer, Producer, type Credentials } from '@le
 import { portsWithTls } from '@ledgermq/client/internal';
 import { runCli, scratchFolder, startCli, type Program, type RunResult } from '@ledgermq/harness';
 import { freePortOfUp } from '@ledgermq/harness/cluster';
-import { createRequest, RequestCode } from '@ledgermq/protocol';
-import { signCommand } from '@ledgermq/protocol/internal';
+import { createRequest, RequestCode, signCommand } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS } from '@ledgermq/protocol/net';
 import test from 'ava';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { CommandError } from '@ledgermq/admin/internal';
+import { CommandError } from '@ledgermq/admin';
 import { messageOf } from '../../src/input/message-line.ts';
 
 const common = { topic: 'orders', body: '', tags: 'paid', properties: { from: 'shop' } };

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { UsageError } from '@ledgermq/admin/internal';
+import { UsageError } from '@ledgermq/admin';
 import { duration, moment, requiredName } from '../../src/options/values.ts';
 
 const NOW = Date.parse('2026-12-24T18:00:00Z');

@@ -1,4 +1,4 @@
-import { resendLetters } from '@ledgermq/admin/internal';
+import { resendLetters } from '@ledgermq/admin';
 import { Producer, Worker } from '@ledgermq/client';
 import { Administration, Cluster } from '@ledgermq/client/internal';
 import { retryUntil, type RunResult } from '@ledgermq/harness';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { TASK_GRANTS } from '@ledgermq/admin/internal';
+import { TASK_GRANTS } from '@ledgermq/admin';
 import {
   DefaultMQAdmin,
   DefaultMQPushConsumer,

@@ -1,4 +1,4 @@
-import { TASK_GRANTS, type Grants } from '@ledgermq/admin/internal';
+import { TASK_GRANTS, type Grants } from '@ledgermq/admin';
 
 export const PERMISSIONS_PAGE: URL = new URL('../../../../../docs/reference/permissions.md', import.meta.url);
 

@@ -1,4 +1,4 @@
-import { TASK_GRANTS } from '@ledgermq/admin/internal';
+import { TASK_GRANTS } from '@ledgermq/admin';
 import test from 'ava';
 import type { Command } from 'commander';
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { countOf, countText, durationText } from '@ledgermq/platform/internal';
+import { countOf, countText, durationText } from '@ledgermq/platform';
 import { timeText } from '../../src/screen/text.ts';
 
 test('numbers are readable', (t) => {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { Task } from '@ledgermq/admin/internal';
+import type { Task } from '@ledgermq/admin';
 import { runTask, type TaskOptions } from '../../src/tasks/task.ts';
 
 async function run(changes: Partial<Task>, options: Partial<TaskOptions>, agrees = true) {

@@ -1,20 +1,18 @@
 import { inspect } from 'node:util';
 import {
-  newRetryPolicyFault,
-  type MessageQueue,
-  type RetryPolicy,
-  type SubscriptionGroupConfig,
-} from '@ledgermq/protocol';
-import {
   allLimitsOf,
   collectOptions,
-  isInRange,
   givenOptions,
   GROUP_OPTIONS,
+  isInRange,
+  newRetryPolicyFault,
   optionFaults,
   type GroupLimits,
+  type MessageQueue,
+  type RetryPolicy,
   type ScheduleChange,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';

@@ -1,20 +1,18 @@
 import {
   createRequest,
+  decodeClusterView,
+  decodePage,
+  encodePageRequest,
   RequestCode,
   ResponseCode,
   sameDataVersion,
   type ClusterInfo,
-  type DataVersion,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
-  decodeClusterView,
-  decodePage,
-  encodePageRequest,
   type ClusterView,
   type Credentials,
+  type DataVersion,
   type PagedTable,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { requireAccess } from '../network/access-denied.ts';
 import { BrokerConnections } from '../network/broker-connections.ts';
 import { BrokerRequests, type RequestLimits } from '../network/broker-requests.ts';

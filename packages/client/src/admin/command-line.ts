@@ -1,4 +1,4 @@
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 
 /** An argument of a command that a client has chosen. It may begin with a dash. */
 export interface Operand {

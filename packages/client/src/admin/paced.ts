@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep, type Clock } from '@ledgermq/platform';
 
 /** Yields at most `rate` items per second for which `counts` is true, evenly spaced. Other items are not delayed. */
 export async function* paced<Item>(

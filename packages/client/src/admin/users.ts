@@ -1,4 +1,3 @@
-import { RequestCode } from '@ledgermq/protocol';
 import {
   decodeAclInfo,
   decodeAclInfos,
@@ -6,11 +5,12 @@ import {
   decodeUserInfos,
   encodeAclInfo,
   encodeUserInfo,
+  RequestCode,
   userSubject,
   type AclInfo,
   type PolicyInfo,
   type UserInfo,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Brokers, Cluster, RequestOptions } from './cluster.ts';
 import { NoResponseError, NotFoundError } from './errors.ts';
 

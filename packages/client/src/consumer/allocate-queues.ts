@@ -1,9 +1,8 @@
-import type { MessageQueue } from '@ledgermq/protocol';
-import { allocateQueuesAveragely } from '@ledgermq/protocol/internal';
+import { allocateQueuesAveragely, type MessageQueue } from '@ledgermq/protocol';
 import { createHash } from 'node:crypto';
 import { queueKey } from '../network/message-queue.ts';
 
-export { allocateQueuesAveragely, allocateQueuesByCircle } from '@ledgermq/protocol/internal';
+export { allocateQueuesAveragely, allocateQueuesByCircle } from '@ledgermq/protocol';
 
 /**
  * Computes the queues of one member of a group. Every member calls it for itself, with the same queues and members in the same order, so it

@@ -1,4 +1,4 @@
-import { readCompactTime } from '@ledgermq/platform/internal';
+import { readCompactTime } from '@ledgermq/platform';
 import type { MessageModel } from '@ledgermq/protocol';
 import type { ClientPorts } from '../options/client-ports.ts';
 import {

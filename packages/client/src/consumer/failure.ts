@@ -1,5 +1,5 @@
 import { format, inspect, types } from 'node:util';
-import { failureText } from '@ledgermq/protocol/internal';
+import { failureText } from '@ledgermq/protocol';
 import { identify, isError, MQError } from '../errors.ts';
 
 /** Thrown by a handler for a message that no retry can process: it goes straight to the dead letters. */

@@ -3,12 +3,14 @@ import {
   decodeCommand,
   decodeConsumerGroupHeader,
   decodeResetOffsetBody,
+  encodeSharedQueues,
   RequestCode,
+  SEPARATES_OLD_QUEUES,
+  SHARED_QUEUES,
   type Frame,
   type MessageQueue,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { encodeSharedQueues, SEPARATES_OLD_QUEUES, SHARED_QUEUES } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ClientCore } from '../network/client-core.ts';

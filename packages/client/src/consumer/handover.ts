@@ -1,6 +1,5 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import type { MessageQueue } from '@ledgermq/protocol';
-import { HANDOVER_GROUP_SUFFIX } from '@ledgermq/protocol/internal';
+import { HANDOVER_GROUP_SUFFIX, type MessageQueue } from '@ledgermq/protocol';
 import { onAbort } from '../network/abort-signal.ts';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import { queueKey } from '../network/message-queue.ts';

@@ -1,5 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline, type Clock, type TimerHandle } from '@ledgermq/platform';
 import { decompressedBytes, type MessageExt } from '../message/message-ext.ts';
 import type { CallbackScope } from '../options/callback-scope.ts';
 import type { Logger } from '../options/config.ts';

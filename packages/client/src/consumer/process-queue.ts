@@ -1,4 +1,4 @@
-import type { OffsetRange } from '@ledgermq/protocol/internal';
+import type { OffsetRange } from '@ledgermq/protocol';
 
 const SLOTS_AT_START = 64;
 

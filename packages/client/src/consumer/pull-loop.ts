@@ -2,16 +2,20 @@ import type { Random, Clock } from '@ledgermq/platform';
 import {
   createRequest,
   decodePullResponseHeader,
+  decodeRanges,
   DLQ_TOPIC_PREFIX,
   encodePullHeader,
+  encodeRanges,
+  isRetryTopic,
+  offsetsIn,
+  PULL_BY_KEY,
   PullSysFlag,
+  rangesOf,
   RequestCode,
   ResponseCode,
-  type RemotingCommand,
-  isRetryTopic,
   type MessageQueue,
+  type RemotingCommand,
 } from '@ledgermq/protocol';
-import { decodeRanges, encodeRanges, offsetsIn, PULL_BY_KEY, rangesOf } from '@ledgermq/protocol/internal';
 import type { CommitDetails } from './offset-store.ts';
 import type { BrokerConnections } from '../network/broker-connections.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';

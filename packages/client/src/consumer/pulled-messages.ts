@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline, type Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import type { Delivery, MessageSource } from './delivery.ts';
 

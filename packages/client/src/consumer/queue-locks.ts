@@ -3,11 +3,11 @@ import {
   createRequest,
   decodeLockedQueues,
   encodeLockQueues,
+  LOCK_HOLDER,
   RequestCode,
   type MessageQueue,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { LOCK_HOLDER } from '@ledgermq/protocol/internal';
 import { causeOf } from '../health/fault.ts';
 import { requireSuccess, type BrokerRequests, type RequestLimits } from '../network/broker-requests.ts';
 import { whileReachable } from '../network/retry-policy.ts';

@@ -4,11 +4,11 @@ import {
   decodeConsumerList,
   encodeConsumerGroupHeader,
   isRetryTopic,
+  MOVING_TOPICS,
   RequestCode,
   ResponseCode,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { MOVING_TOPICS } from '@ledgermq/protocol/internal';
 import type { Fault } from '../health/fault.ts';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import { AssignmentWatch } from './assignment-watch.ts';

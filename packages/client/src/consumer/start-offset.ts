@@ -5,11 +5,12 @@ import {
   encodeQueryConsumerOffsetHeader,
   encodeQueueHeader,
   encodeSearchOffsetHeader,
-  RequestCode,
+  GROUP_STARTED_AT,
   isRetryTopic,
+  RequestCode,
+  SEARCH_AGO_MS,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { GROUP_STARTED_AT, SEARCH_AGO_MS } from '@ledgermq/protocol/internal';
 import { requireSuccess, type BrokerRequests } from '../network/broker-requests.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { OFFSET_LIMITS } from './offset-store.ts';

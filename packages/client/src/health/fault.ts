@@ -1,5 +1,4 @@
-import { ResponseCode } from '@ledgermq/protocol';
-import { isUnknownOutcome } from '@ledgermq/protocol/internal';
+import { isUnknownOutcome, ResponseCode } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import { MQError } from '../errors.ts';
 import type { HealthCause } from './consumer-health.ts';

@@ -1,5 +1,5 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { RateHints, RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol/internal';
+import { RateHints, RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol';
 import type { LeaseSource } from './lease-source.ts';
 import type { Lease } from './lease.ts';
 import { Standby } from './standby.ts';

@@ -1,4 +1,4 @@
-import { INVISIBLE_MS_MAX } from '@ledgermq/protocol/internal';
+import { INVISIBLE_MS_MAX } from '@ledgermq/protocol';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import {
   parseSharedOptions,

@@ -1,22 +1,19 @@
-import type { Random } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline, type Random } from '@ledgermq/platform';
 import {
   createRequest,
-  DLQ_TOPIC_PREFIX,
-  RequestCode,
-  ResponseCode,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
   decodeReceiveResult,
+  DLQ_TOPIC_PREFIX,
+  encodeReceiveHeader,
+  RECEIVED_AT_ONCE_MAX,
   RECEIVED_LEASE_BYTES,
   receivedAttemptAt,
   receivedLeaseAt,
-  encodeReceiveHeader,
-  RECEIVED_AT_ONCE_MAX,
+  RequestCode,
+  ResponseCode,
   STANDBY_NOTED,
   type ReceiveHeader,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { Subscription, Subscriptions } from '../consumer/subscriptions.ts';
 import { countRetry, type CodecFinder, type MessageExt } from '../message/message-ext.ts';
 import { onAbort } from '../network/abort-signal.ts';

@@ -1,6 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import type { MessageQueue } from '@ledgermq/protocol';
-import { type SettleAction, IN_RETRY_TOPIC } from '@ledgermq/protocol/internal';
+import { IN_RETRY_TOPIC, type MessageQueue, type SettleAction } from '@ledgermq/protocol';
 import type { CallSource } from '../consumer/delivery.ts';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';

@@ -1,4 +1,4 @@
-import type { SettleAction } from '@ledgermq/protocol/internal';
+import type { SettleAction } from '@ledgermq/protocol';
 import { MessageExt } from '../message/message-ext.ts';
 import type { Lease } from './lease.ts';
 

@@ -1,6 +1,5 @@
-import type { Clock } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
-import { INVISIBLE_MS_MAX, lapseNoticeMs } from '@ledgermq/protocol/internal';
+import { atDeadline, type Clock } from '@ledgermq/platform';
+import { INVISIBLE_MS_MAX, lapseNoticeMs } from '@ledgermq/protocol';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { badOptions, shutDownError } from '../errors.ts';

@@ -1,6 +1,13 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { queueOfShardingKey, ResponseCode, SysFlag, type MessageQueue } from '@ledgermq/protocol';
-import { placeOfKey, type AbsentQueues, type KeyLayout } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import {
+  placeOfKey,
+  queueOfShardingKey,
+  ResponseCode,
+  SysFlag,
+  type AbsentQueues,
+  type KeyLayout,
+  type MessageQueue,
+} from '@ledgermq/protocol';
 import { MQClientException, MQError, RemotingConnectException } from '../errors.ts';
 import { reasonOf, withReason } from '../network/failure-reason.ts';
 import { queueKey } from '../network/message-queue.ts';

@@ -1,5 +1,13 @@
-import { createRequest, MASTER_ID, RequestCode, ResponseCode, SystemTopic } from '@ledgermq/protocol';
-import { decodeAbsentQueues, WRITE_PROBE, WRITES_HEALTHY } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  decodeAbsentQueues,
+  MASTER_ID,
+  RequestCode,
+  ResponseCode,
+  SystemTopic,
+  WRITE_PROBE,
+  WRITES_HEALTHY,
+} from '@ledgermq/protocol';
 import { isError, MQError } from '../errors.ts';
 import { reasonOf } from '../network/failure-reason.ts';
 import type { BrokerConnections } from '../network/broker-connections.ts';

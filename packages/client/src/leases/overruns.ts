@@ -1,4 +1,4 @@
-import { INVISIBLE_MS_MAX } from '@ledgermq/protocol/internal';
+import { INVISIBLE_MS_MAX } from '@ledgermq/protocol';
 import { messageDetails } from '../consumer/listener-calls.ts';
 import type { LeaseConfig } from './lease-options.ts';
 import type { Lease } from './lease.ts';

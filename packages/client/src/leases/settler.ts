@@ -1,14 +1,16 @@
 import type { Clock } from '@ledgermq/platform';
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import {
+  createRequest,
   decodeSettleResults,
   encodeSettleHeader,
   encodeSettlements,
+  RequestCode,
+  ResponseCode,
   SETTLED_AT_ONCE_MAX,
   WITH_GRACE,
   type Settlement,
   type SettleResult,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { MessageExt } from '../message/message-ext.ts';
 import type { ClientCore } from '../network/client-core.ts';
 import { asError } from '../errors.ts';

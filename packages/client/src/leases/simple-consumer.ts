@@ -1,5 +1,5 @@
-import { atDeadline } from '@ledgermq/platform/internal';
-import { RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol/internal';
+import { atDeadline } from '@ledgermq/platform';
+import { RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol';
 import { EventEmitter } from 'node:events';
 import { emitSafely, reportDeadLetter } from '../consumer/consumer-events.ts';
 import { requireWithin } from '../consumer/consumer-options.ts';

@@ -1,12 +1,15 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { createRequest, RequestCode, ResponseCode, UniqKeyGenerator } from '@ledgermq/protocol';
+import { sleep } from '@ledgermq/platform';
 import {
+  createRequest,
   decodeStepResults,
   encodeStepHeader,
   encodeSteps,
+  RequestCode,
+  ResponseCode,
   STEP_OUTPUTS_MAX,
+  UniqKeyGenerator,
   type StepResult,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { asError, MQClientException, MQError } from '../errors.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';
 import type { ClientPorts } from '../options/client-ports.ts';

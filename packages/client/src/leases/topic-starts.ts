@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep, type Clock } from '@ledgermq/platform';
 import { findGroupStart, warnOfUnknownStart } from '../consumer/start-offset.ts';
 import { RemotingConnectException } from '../errors.ts';
 import { GRACE_MS } from '../health/fault.ts';

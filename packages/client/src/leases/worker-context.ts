@@ -1,4 +1,4 @@
-import { OUTPUT_TOPICS_MAX, STEP_OUTPUTS_MAX } from '@ledgermq/protocol/internal';
+import { OUTPUT_TOPICS_MAX, STEP_OUTPUTS_MAX } from '@ledgermq/protocol';
 import { CallContext } from '../consumer/call-context.ts';
 import type { ConsumeContext } from '../consumer/message-listener.ts';
 import type { MessageExt } from '../message/message-ext.ts';

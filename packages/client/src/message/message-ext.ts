@@ -2,8 +2,11 @@ import {
   decodeProperties,
   decompressBody,
   findProperty,
+  JobProperty,
+  joinHostPort,
   locateRecord,
   MessageProperty,
+  priorityIn,
   readRecord,
   recordBornTimestamp,
   recordPhysicalOffset,
@@ -15,7 +18,6 @@ import {
   SysFlag,
   type RecordParts,
 } from '@ledgermq/protocol';
-import { joinHostPort, JobProperty, priorityIn } from '@ledgermq/protocol/internal';
 import { MQClientException } from '../errors.ts';
 import { keepDecompressed, type Content } from './large-bodies.ts';
 import type { Codec } from './topic.ts';

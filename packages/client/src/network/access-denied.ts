@@ -1,5 +1,9 @@
-import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeAccessRefusal, type AccessRefusal } from '@ledgermq/protocol/internal';
+import {
+  decodeAccessRefusal,
+  ResponseCode,
+  type AccessRefusal,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { identify, MQError, type MQErrorDetails } from '../errors.ts';
 
 /** The permission that a user lacks for a refused request. */

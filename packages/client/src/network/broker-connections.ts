@@ -1,4 +1,12 @@
-import { ResponseCode, type Frame, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  REMOTE_LIVENESS_MS,
+  ResponseCode,
+  Signer,
+  splitHostPort,
+  type Credentials,
+  type Frame,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import {
   connect,
   CONNECTION_DEFAULTS,
@@ -7,7 +15,6 @@ import {
   type ConnectionOptions,
   type NetPorts,
 } from '@ledgermq/protocol/net';
-import { REMOTE_LIVENESS_MS, Signer, splitHostPort, type Credentials } from '@ledgermq/protocol/internal';
 import { sharedCall } from './shared-call.ts';
 
 /** Callbacks for server requests and unresponsive servers. */

@@ -1,6 +1,11 @@
-import { RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { sleep } from '@ledgermq/platform/internal';
-import { BROKER_REQUESTS, STALE_EPOCH } from '@ledgermq/protocol/internal';
+import {
+  BROKER_REQUESTS,
+  RequestCode,
+  ResponseCode,
+  STALE_EPOCH,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import { sleep } from '@ledgermq/platform';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { ClientEpochs } from './client-epochs.ts';

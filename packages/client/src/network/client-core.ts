@@ -1,4 +1,5 @@
 import {
+  CLIENT_LANGUAGE,
   createRequest,
   encodeHeartbeat,
   encodeUnregisterClientHeader,
@@ -10,7 +11,6 @@ import {
   type HeartbeatData,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { CLIENT_LANGUAGE } from '@ledgermq/protocol/internal';
 import type { Connection, RepeatingTimer } from '@ledgermq/protocol/net';
 import { accessDenied, refusalIn, type AccessDeniedException } from './access-denied.ts';
 import { BrokerConnections } from './broker-connections.ts';

@@ -1,5 +1,10 @@
-import type { RemotingCommand } from '@ledgermq/protocol';
-import { BROKER_REQUESTS, canGoStale, CLIENT_EPOCH, encodeClientEpoch } from '@ledgermq/protocol/internal';
+import {
+  BROKER_REQUESTS,
+  canGoStale,
+  CLIENT_EPOCH,
+  encodeClientEpoch,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { ClientProcess } from '../options/client-ports.ts';
 
 const ID_BYTES = 12;

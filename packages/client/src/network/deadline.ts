@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline, type Clock } from '@ledgermq/platform';
 import { badOptions } from '../errors.ts';
 
 /** @throws MQClientException ERR_MQ_BAD_OPTIONS for a timeout with which no deadline would ever be reached. */

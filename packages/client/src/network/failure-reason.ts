@@ -1,4 +1,4 @@
-import { KEYS_SWITCHING, layoutInRemark, RETIRING, type KeyLayout } from '@ledgermq/protocol/internal';
+import { KEYS_SWITCHING, layoutInRemark, RETIRING, type KeyLayout } from '@ledgermq/protocol';
 
 /** What a server's remark says beyond its response code. */
 export type RemarkReason =

@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { tlsErrorIn } from '@ledgermq/protocol/internal/tls';
+import { tlsErrorIn } from '@ledgermq/protocol/tls';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { SendAttempt } from '../errors.ts';
 import { asError } from '../errors.ts';

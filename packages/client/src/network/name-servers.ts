@@ -1,6 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
 import {
   createRequest,
+  decodeAbsentQueues,
   decodeClusterInfo,
   decodeTopicList,
   MASTER_ID,
@@ -9,8 +10,7 @@ import {
   type ClusterInfo,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { decodeAbsentQueues } from '@ledgermq/protocol/internal';
-import { tlsErrorIn } from '@ledgermq/protocol/internal/tls';
+import { tlsErrorIn } from '@ledgermq/protocol/tls';
 import { requireAccess } from './access-denied.ts';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { BrokerConnections } from './broker-connections.ts';

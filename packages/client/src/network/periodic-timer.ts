@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { nearBeat } from '@ledgermq/platform/internal';
+import { nearBeat, type Clock } from '@ledgermq/platform';
 import { RepeatingTimer } from '@ledgermq/protocol/net';
 
 /** A timer for the periodic requests of a client. Those of a fleet reach a server in batches, which costs it much less than one at a time. */

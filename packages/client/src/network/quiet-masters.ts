@@ -1,6 +1,11 @@
 import type { Clock } from '@ledgermq/platform';
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { CHECK_INTERVAL_MS, MASTERLESS_FIELD } from '@ledgermq/protocol/internal';
+import {
+  CHECK_INTERVAL_MS,
+  createRequest,
+  MASTERLESS_FIELD,
+  RequestCode,
+  ResponseCode,
+} from '@ledgermq/protocol';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { BrokerConnections } from './broker-connections.ts';
 import { atMost } from './silence.ts';

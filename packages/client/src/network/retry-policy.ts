@@ -1,6 +1,5 @@
 import type { Random } from '@ledgermq/platform';
-import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { BROKER_REQUESTS, isUnknownOutcome } from '@ledgermq/protocol/internal';
+import { BROKER_REQUESTS, isUnknownOutcome, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 
 export const PAUSE_MS_MIN = 20;
 export const PAUSE_MS_MAX = 500;

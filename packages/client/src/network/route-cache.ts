@@ -1,18 +1,20 @@
 import {
-  SystemTopic,
+  compareQueues,
   createRequest,
+  decodeAbsentQueues,
   decodeTopicRoute,
   encodeRouteRequestHeader,
   MASTER_ID,
   queuesOfRoute,
   RequestCode,
   ResponseCode,
+  SystemTopic,
+  type AbsentQueues,
   type BrokerData,
+  type MessageQueue,
   type RemotingCommand,
   type TopicRouteData,
-  type MessageQueue,
 } from '@ledgermq/protocol';
-import { compareQueues, decodeAbsentQueues, type AbsentQueues } from '@ledgermq/protocol/internal';
 import { asError } from '../errors.ts';
 import type { NameServers } from './name-servers.ts';
 import { sharedCall } from './shared-call.ts';

@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep, type Clock } from '@ledgermq/platform';
 import { abortedBeforeSend, onAbort } from './abort-signal.ts';
 import { AccessDeniedException } from './access-denied.ts';
 import type { Logger } from '../options/config.ts';

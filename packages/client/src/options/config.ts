@@ -1,7 +1,6 @@
-import { validateGroup } from '@ledgermq/protocol';
-import { isHostPort, type Credentials } from '@ledgermq/protocol/internal';
+import { isHostPort, validateGroup, type Credentials } from '@ledgermq/protocol';
 import type { TlsOptions } from '@ledgermq/protocol/net';
-import { printable, printableLines } from '@ledgermq/platform/internal';
+import { printable, printableLines } from '@ledgermq/platform';
 import { CallbackScope } from './callback-scope.ts';
 import type { ClientPorts, ClientProcess } from './client-ports.ts';
 import { asError, badOptions } from '../errors.ts';

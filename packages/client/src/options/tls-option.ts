@@ -1,4 +1,4 @@
-import { ClientTls, tlsErrorIn } from '@ledgermq/protocol/internal/tls';
+import { ClientTls, tlsErrorIn } from '@ledgermq/protocol/tls';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 import type { ClientPorts } from './client-ports.ts';
 import { asError, badOptions, TlsException, type SendAttempt } from '../errors.ts';

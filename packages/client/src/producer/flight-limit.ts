@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { LinkedQueue } from '@ledgermq/platform/internal';
+import { LinkedQueue, type Clock } from '@ledgermq/platform';
 import { abortedBeforeSend, onAbort } from '../network/abort-signal.ts';
 import { atMovingDeadline } from '../network/deadline.ts';
 import { NEVER, type Deadline } from './send-deadline.ts';

@@ -1,5 +1,4 @@
-import type { MessageQueue } from '@ledgermq/protocol';
-import type { KeyLayout } from '@ledgermq/protocol/internal';
+import type { KeyLayout, MessageQueue } from '@ledgermq/protocol';
 import type { MQError } from '../errors.ts';
 import type { RemarkReason } from '../network/failure-reason.ts';
 import type { TopicRoute } from '../network/route-cache.ts';

@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { realTime, LinkedQueue, type Link } from '@ledgermq/platform/internal';
+import { LinkedQueue, realTime, type Clock, type Link } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
 import type { PendingSend } from './pending-send.ts';

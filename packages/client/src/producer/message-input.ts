@@ -1,8 +1,7 @@
 // JavaScript callers pass more than the types allow: null, numbers, a Map, a received message. Each field is kept, left out if it is
 // null, or refused. The rest of the client sees only what the types say.
 import { types } from 'node:util';
-import { MessageProperty } from '@ledgermq/protocol';
-import { DeadLetterFailure, JobProperty } from '@ledgermq/protocol/internal';
+import { DeadLetterFailure, JobProperty, MessageProperty } from '@ledgermq/protocol';
 import { asError, type MQError } from '../errors.ts';
 import { writeJson } from '../message/exact-json.ts';
 import { withTraceContext, type OpenTelemetry } from '../options/telemetry.ts';

@@ -1,5 +1,12 @@
-import { decodeProperties, MessageProperty, SysFlag, type MessageQueue } from '@ledgermq/protocol';
-import { JobProperty, placeOfKey, type KeyLayout } from '@ledgermq/protocol/internal';
+import {
+  decodeProperties,
+  JobProperty,
+  MessageProperty,
+  placeOfKey,
+  SysFlag,
+  type KeyLayout,
+  type MessageQueue,
+} from '@ledgermq/protocol';
 import { queueKey } from '../network/message-queue.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';

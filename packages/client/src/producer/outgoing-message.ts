@@ -1,5 +1,8 @@
 import {
+  deduplicationKeyFault,
+  JobProperty,
   MessageProperty,
+  priorityIn,
   PROPERTIES_BYTES_MAX,
   SysFlag,
   validateTopic,
@@ -7,7 +10,6 @@ import {
 } from '@ledgermq/protocol';
 import { types } from 'node:util';
 import { deflateSync } from 'node:zlib';
-import { JobProperty, priorityIn, deduplicationKeyFault } from '@ledgermq/protocol/internal';
 import { asError, MQClientException } from '../errors.ts';
 import type { Names } from '../options/option-names.ts';
 

@@ -1,6 +1,5 @@
 import type { Clock, Random } from '@ledgermq/platform';
-import { queueOfShardingKey, type MessageQueue } from '@ledgermq/protocol';
-import { JobProperty } from '@ledgermq/protocol/internal';
+import { JobProperty, queueOfShardingKey, type MessageQueue } from '@ledgermq/protocol';
 import { MQClientException } from '../errors.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { MessageInit } from './outgoing-message.ts';

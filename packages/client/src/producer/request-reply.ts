@@ -1,4 +1,4 @@
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline } from '@ledgermq/platform';
 import {
   createRequest,
   createResponse,
@@ -14,13 +14,13 @@ import {
   recordSize,
   RequestCode,
   ResponseCode,
+  splitHostPort,
   writeRecord,
   type ExtFields,
   type HostAddress,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import type { Connection } from '@ledgermq/protocol/net';
-import { splitHostPort } from '@ledgermq/protocol/internal';
 import { MessageExt } from '../message/message-ext.ts';
 import { abortedBeforeSend, onAbort } from '../network/abort-signal.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';

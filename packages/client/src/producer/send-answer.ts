@@ -1,11 +1,13 @@
-import { decodeSendResponseHeader, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import {
-  type AccessRefusal,
   decodeSendDetails,
+  decodeSendResponseHeader,
   NOT_REPEATABLE,
-  type SendDetails,
+  ResponseCode,
   unknownOutcomeRemark,
-} from '@ledgermq/protocol/internal';
+  type AccessRefusal,
+  type RemotingCommand,
+  type SendDetails,
+} from '@ledgermq/protocol';
 import { reasonInRemark, type RemarkReason } from '../network/failure-reason.ts';
 import { refusalIn } from '../network/access-denied.ts';
 

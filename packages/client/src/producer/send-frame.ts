@@ -1,20 +1,18 @@
 import {
-  SystemTopic,
   CommandFlag,
+  earlierAttemptsFlag,
   encodeBatch,
   flatText,
   FRAME_PREFIX_BYTES,
   PROTOCOL_VERSION,
   RequestCode,
-  writeFramePrefix,
-  writeText,
-} from '@ledgermq/protocol';
-import {
-  earlierAttemptsFlag,
   SIGNATURE_CHARS,
   SigningKey,
+  SystemTopic,
+  writeFramePrefix,
+  writeText,
   type Credentials,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { allocateFrame } from './frame-blocks.ts';
 import { propertiesJson, type OutgoingMessage } from './outgoing-message.ts';
 import { DEFAULT_TOPIC_QUEUE_NUMS } from '../network/route-cache.ts';

@@ -1,5 +1,4 @@
-import type { Random } from '@ledgermq/platform';
-import { shapeKeeper, sleep } from '@ledgermq/platform/internal';
+import { shapeKeeper, sleep, type Random } from '@ledgermq/platform';
 import {
   decodeCommand,
   ResponseCode,

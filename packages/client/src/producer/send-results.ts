@@ -1,5 +1,4 @@
-import type { MessageQueue, ScannedSendResponse } from '@ledgermq/protocol';
-import { OFFSET_ELSEWHERE } from '@ledgermq/protocol/internal';
+import { OFFSET_ELSEWHERE, type MessageQueue, type ScannedSendResponse } from '@ledgermq/protocol';
 import type { OutgoingMessage } from './outgoing-message.ts';
 import type { PendingSend } from './pending-send.ts';
 import type { SendAnswer } from './send-answer.ts';

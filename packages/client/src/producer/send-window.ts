@@ -1,5 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { LinkedQueue } from '@ledgermq/platform/internal';
+import { LinkedQueue, type Clock, type TimerHandle } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
 import { dropAborted } from './abortable.ts';

@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { atDeadline } from '@ledgermq/platform/internal';
+import { atDeadline, type Clock } from '@ledgermq/platform';
 import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { onAbort } from '../network/abort-signal.ts';
 

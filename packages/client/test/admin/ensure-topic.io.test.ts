@@ -1,5 +1,4 @@
-import { plainTopic, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { RETIRING } from '@ledgermq/protocol/internal';
+import { plainTopic, RequestCode, ResponseCode, RETIRING } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { brokerGroupFor } from '../../src/admin/topics/placement.ts';
 import { Admin, type EnsureTopicOptions } from '../../src/index.ts';

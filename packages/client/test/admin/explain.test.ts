@@ -1,4 +1,4 @@
-import type { MessageCopy, OffsetJump, QueueReading } from '@ledgermq/protocol/internal';
+import type { MessageCopy, OffsetJump, QueueReading } from '@ledgermq/protocol';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { decide } from '../../src/admin/explain/decide.ts';

@@ -1,10 +1,11 @@
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import {
+  RequestCode,
+  ResponseCode,
   SCHEDULE_CHANGE,
   SCHEDULE_MOVING,
   SCHEDULE_PAGE,
   type StoredSchedule,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { Admin, json, topic, type ScheduleOptions } from '../../src/index.ts';
 import { startFakeCluster } from '../fake-cluster.ts';

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import type { Clock } from '@ledgermq/platform';
-import { decodeProperties, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import {
+  decodeProperties,
   decodeReceiveHeader,
   decodeSettlements,
   decodeStepHeader,
@@ -12,11 +12,14 @@ import {
   encodeStepResults,
   keyMovedRemark,
   RECEIVED_LEASE_BYTES,
+  RequestCode,
+  ResponseCode,
   RETIRING,
   writeReceivedLease,
+  type RemotingCommand,
   type Step,
   type StepResult,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { createWorker, nodeClientPorts } from '../../src/ports.ts';
 import {

@@ -1,6 +1,5 @@
 import { until } from '@ledgermq/harness';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { encodeSendDetails, RETIRING } from '@ledgermq/protocol/internal';
+import { encodeSendDetails, RequestCode, ResponseCode, RETIRING } from '@ledgermq/protocol';
 import test from 'ava';
 import { Producer, type MessageInit } from '../../src/index.ts';
 import { onlyGroup, startFakeCluster } from '../fake-cluster.ts';

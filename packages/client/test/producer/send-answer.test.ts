@@ -1,5 +1,12 @@
-import { createRequest, createResponse, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { keyMovedRemark, NOT_REPEATABLE, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  createResponse,
+  keyMovedRemark,
+  NOT_REPEATABLE,
+  RequestCode,
+  ResponseCode,
+  unknownOutcomeRemark,
+} from '@ledgermq/protocol';
 import test from 'ava';
 import { reroutingInRefusal } from '../../src/producer/frame-splitting.ts';
 import type { PendingSend } from '../../src/producer/pending-send.ts';

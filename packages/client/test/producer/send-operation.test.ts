@@ -1,6 +1,13 @@
 import { ManualClock } from '@ledgermq/harness';
-import { createRequest, createResponse, RequestCode, ResponseCode, type Frame } from '@ledgermq/protocol';
-import { NOT_REPEATABLE, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  createResponse,
+  NOT_REPEATABLE,
+  RequestCode,
+  ResponseCode,
+  unknownOutcomeRemark,
+  type Frame,
+} from '@ledgermq/protocol';
 import test from 'ava';
 import type { MQError } from '../../src/errors.ts';
 import type { Attempt } from '../../src/network/attempt.ts';

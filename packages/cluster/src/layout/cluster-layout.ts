@@ -2,7 +2,7 @@
  * Determines the ports and directories of a local cluster. A pure function, so that the supervisor, the command line and
  * the tests get the same result.
  */
-import { joinHostPort, type GroupMode } from '@ledgermq/protocol/internal';
+import { joinHostPort, type GroupMode } from '@ledgermq/protocol';
 
 /** A broker group: its name, its preferred master and the address of each replica. */
 export interface GroupLayout {

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFile } from '@ledgermq/platform/internal/program';
-import type { GroupMode } from '@ledgermq/protocol/internal';
+import { replaceFile } from '@ledgermq/platform/program';
+import type { GroupMode } from '@ledgermq/protocol';
 import type { ClusterLayout } from './cluster-layout.ts';
 import { ClusterError } from '../errors.ts';
 

@@ -1,6 +1,6 @@
 // Tells what a user has changed in the file of a node from what its cluster has generated.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 
 export type NodeSettings = Readonly<Record<string, unknown>>;
 

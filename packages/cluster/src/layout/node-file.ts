@@ -2,10 +2,9 @@
 // was edited at the last start. It tells edits from generated values, and replaces a file that has become invalid.
 import { copyFileSync, existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { isObject } from '@ledgermq/platform/internal';
-import { replaceFile } from '@ledgermq/platform/internal/program';
-import { describeFault, readBrokerSettings } from '@ledgermq/settings';
-import { readJson, readTextFile } from '@ledgermq/settings/internal';
+import { isObject } from '@ledgermq/platform';
+import { replaceFile } from '@ledgermq/platform/program';
+import { describeFault, readBrokerSettings, readJson, readTextFile } from '@ledgermq/settings';
 import { ClusterError } from '../errors.ts';
 import { differingDerived, editsOf, pathsOf, withEdits, type NodeSettings } from './edited-settings.ts';
 

@@ -1,8 +1,8 @@
-import { realTime } from '@ledgermq/platform/internal';
+import { realTime } from '@ledgermq/platform';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { signalServer } from '@ledgermq/platform/internal/program';
+import { signalServer } from '@ledgermq/platform/program';
 import { ClusterError } from '../errors.ts';
 import { rotateLog } from './log-rotation.ts';
 import { isActive } from './process-stat.ts';

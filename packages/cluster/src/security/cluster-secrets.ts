@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { credentialsText, newSecretKey, type Keys } from '@ledgermq/settings/internal';
+import { credentialsText, newSecretKey, type Keys } from '@ledgermq/settings';
 import { nodeName } from '../layout/cluster-layout.ts';
 
 const SECRET_BYTES = 32;

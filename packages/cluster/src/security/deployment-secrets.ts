@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isIP, SocketAddress } from 'node:net';
 import { join } from 'node:path';
-import { credentialsText } from '@ledgermq/settings/internal';
+import { credentialsText } from '@ledgermq/settings';
 import {
   CertificateAuthority,
   expiresSoon,

@@ -1,6 +1,12 @@
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { signCommand, splitHostPort, type Credentials } from '@ledgermq/protocol/internal';
-import { ClientTls } from '@ledgermq/protocol/internal/tls';
+import {
+  createRequest,
+  RequestCode,
+  ResponseCode,
+  signCommand,
+  splitHostPort,
+  type Credentials,
+} from '@ledgermq/protocol';
+import { ClientTls } from '@ledgermq/protocol/tls';
 import { connect, CONNECTION_DEFAULTS, nodeNet, type TlsOptions } from '@ledgermq/protocol/net';
 import type { ClusterLayout } from '../layout/cluster-layout.ts';
 

@@ -1,4 +1,4 @@
-import { shellWord } from '@ledgermq/platform/internal';
+import { shellWord } from '@ledgermq/platform';
 
 const LIMIT = 50;
 /** The queues of a topic or group are not paged, but cut off. */

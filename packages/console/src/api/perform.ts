@@ -1,10 +1,4 @@
-import {
-  execute,
-  type Change,
-  type DescribedChange,
-  type DescribedTask,
-  type Task,
-} from '@ledgermq/admin/internal';
+import { execute, type Change, type DescribedChange, type DescribedTask, type Task } from '@ledgermq/admin';
 import { MQError } from '@ledgermq/client/internal';
 import { Problem } from '../errors.ts';
 import type { Call } from './route.ts';

@@ -1,5 +1,4 @@
-import type { MessageRecord } from '@ledgermq/protocol';
-import { reservedBody, type Reservation } from '@ledgermq/protocol/internal';
+import { reservedBody, type MessageRecord, type Reservation } from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { Problem } from '../errors.ts';
 

@@ -1,4 +1,4 @@
-import { TRAFFIC_STEP_MS, TRAFFIC_STEPS, type TrafficPoint } from '@ledgermq/protocol/internal';
+import { TRAFFIC_STEP_MS, TRAFFIC_STEPS, type TrafficPoint } from '@ledgermq/protocol';
 import type { TrafficStep } from './schemas/traffic.ts';
 
 const FIGURES = ['stored', 'consumed', 'lag'] as const;

@@ -1,7 +1,7 @@
-import type { Probes } from '@ledgermq/admin/internal';
+import type { Probes } from '@ledgermq/admin';
 import { DefaultMQProducer } from '@ledgermq/client';
 import { Administration, type Cluster } from '@ledgermq/client/internal';
-import type { Credentials } from '@ledgermq/protocol/internal';
+import type { Credentials } from '@ledgermq/protocol';
 import { ResponseGaps } from './gaps.ts';
 import { AdaptiveTimeout, CONFIRMED_SILENCE_MS } from './adaptive-timeout.ts';
 import { Kept } from './kept.ts';

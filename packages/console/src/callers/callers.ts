@@ -1,5 +1,5 @@
 import type { Cluster } from '@ledgermq/client/internal';
-import type { Credentials } from '@ledgermq/protocol/internal';
+import type { Credentials } from '@ledgermq/protocol';
 import { createHash } from 'node:crypto';
 import { Problem } from '../errors.ts';
 import { AccessProbe, type Verdict } from './access-probe.ts';

@@ -1,4 +1,4 @@
-import { AdminPorts, type AdminPortOptions, type NodeAccess } from '@ledgermq/admin/internal';
+import { AdminPorts, type AdminPortOptions, type NodeAccess } from '@ledgermq/admin';
 import type { Cluster } from '@ledgermq/client/internal';
 import type { LocalNodes } from './local-nodes.ts';
 

@@ -1,6 +1,6 @@
 import { ClusterError, type LocalCluster } from '@ledgermq/cluster';
 import { dirname, join } from 'node:path';
-import { signalSelf } from '@ledgermq/platform/internal/program';
+import { signalSelf } from '@ledgermq/platform/program';
 import { Problem } from '../errors.ts';
 import {
   LocalNodes,

@@ -1,5 +1,4 @@
-import { RequestCode } from '@ledgermq/protocol';
-import { jsonDecoder, shape } from '@ledgermq/protocol/internal';
+import { jsonDecoder, RequestCode, shape } from '@ledgermq/protocol';
 import type { Figure } from './caller.ts';
 
 export interface Producer {

@@ -1,6 +1,11 @@
 import type { ReplicaAnswers } from '@ledgermq/client/internal';
-import { decodeOperations, decodeSyncs, OPERATIONS_FACT, SYNCS_FACT } from '@ledgermq/protocol/internal';
-import type { LongOperation } from '@ledgermq/protocol/internal';
+import {
+  decodeOperations,
+  decodeSyncs,
+  OPERATIONS_FACT,
+  SYNCS_FACT,
+  type LongOperation,
+} from '@ledgermq/protocol';
 
 export interface ReplicaLoad {
   readonly logBytes: number | null;

@@ -1,6 +1,12 @@
 import { problemOf, refusalBy, type Cluster, type Gaps } from '@ledgermq/client/internal';
-import { RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeClusterView, decodeTrafficPoints, type TrafficPoint } from '@ledgermq/protocol/internal';
+import {
+  decodeClusterView,
+  decodeTrafficPoints,
+  RequestCode,
+  ResponseCode,
+  type RemotingCommand,
+  type TrafficPoint,
+} from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 
 type Servers = Pick<Cluster, 'info' | 'askServer'>;

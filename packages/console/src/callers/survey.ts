@@ -4,9 +4,8 @@ import {
   knownCluster,
   type GroupSummary,
   type KnownCluster,
-} from '@ledgermq/admin/internal';
-import { askReplicas, brokerStateOf } from '@ledgermq/client/internal';
-import type { BrokerState, ReplicaAnswers } from '@ledgermq/client/internal';
+} from '@ledgermq/admin';
+import { askReplicas, brokerStateOf, type BrokerState, type ReplicaAnswers } from '@ledgermq/client/internal';
 import type { Caller, Figure } from './caller.ts';
 import { ReplicaLoads, type ReplicaLoad } from './replica-load.ts';
 

@@ -1,4 +1,4 @@
-import { clientBytesOf, Reservations, type Credentials } from '@ledgermq/protocol/internal';
+import { clientBytesOf, Reservations, type Credentials } from '@ledgermq/protocol';
 import { MemoryBudget, nodeNet } from '@ledgermq/protocol/net';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { IncomingMessage, ServerResponse } from 'node:http';

@@ -1,5 +1,5 @@
 import { asError } from '@ledgermq/client/internal';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort } from '@ledgermq/protocol';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';

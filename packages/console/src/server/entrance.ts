@@ -1,6 +1,6 @@
-import { probesWith } from '@ledgermq/admin/internal';
+import { probesWith } from '@ledgermq/admin';
 import { AccessDeniedException, asError } from '@ledgermq/client/internal';
-import type { Credentials } from '@ledgermq/protocol/internal';
+import type { Credentials } from '@ledgermq/protocol';
 import { parseCookie, stringifySetCookie } from 'cookie';
 import type { Session } from '../api/schemas/session.ts';
 import type { Caller } from '../callers/caller.ts';

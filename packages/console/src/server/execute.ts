@@ -1,4 +1,4 @@
-import { jsonPieces } from '@ledgermq/admin/internal';
+import { jsonPieces } from '@ledgermq/admin';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';

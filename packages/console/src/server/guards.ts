@@ -1,5 +1,4 @@
-import { isLoopback } from '@ledgermq/protocol';
-import { hostOfHeader, isCrossSite, isFromThisMachine } from '@ledgermq/protocol/internal';
+import { hostOfHeader, isCrossSite, isFromThisMachine, isLoopback } from '@ledgermq/protocol';
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import { Problem } from '../errors.ts';

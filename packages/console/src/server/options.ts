@@ -1,4 +1,4 @@
-import type { AdminPortOptions } from '@ledgermq/admin/internal';
+import type { AdminPortOptions } from '@ledgermq/admin';
 import type { ClusterAddress } from '../callers/caller.ts';
 import type { Supervisor } from '../callers/local-nodes.ts';
 import type { DisplayOptions } from '../display/display.ts';

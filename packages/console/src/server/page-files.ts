@@ -17,7 +17,7 @@ const CONDITION_POLICY = "default-src 'none'; script-src 'unsafe-eval'";
 /** Adds a route for each file of the built page, so no request names a path on disk. */
 export function addPage(app: FastifyInstance): void {
   // By the name of the package, because this module may be part of a bundle.
-  const folder = dirname(fileURLToPath(import.meta.resolve('@ledgermq/console/internal/page/index.html')));
+  const folder = dirname(fileURLToPath(import.meta.resolve('@ledgermq/console/page/index.html')));
   for (const name of existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : []) {
     const type = TYPES[extname(name)];
     if (type === undefined) continue;

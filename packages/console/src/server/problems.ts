@@ -1,4 +1,4 @@
-import { CommandError, ForbiddenError, IncompleteError, UnconsumedError } from '@ledgermq/admin/internal';
+import { CommandError, ForbiddenError, IncompleteError, UnconsumedError } from '@ledgermq/admin';
 import { AccessDeniedException, MQError, NotFoundError } from '@ledgermq/client/internal';
 import { ProtocolError, ResponseCode } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';

@@ -1,4 +1,4 @@
-import type { Credentials } from '@ledgermq/protocol/internal';
+import type { Credentials } from '@ledgermq/protocol';
 import { randomBytes } from 'node:crypto';
 
 interface Session {

@@ -1,4 +1,4 @@
-import { within } from '@ledgermq/platform/internal';
+import { within } from '@ledgermq/platform';
 import { createRequest, ResponseCode, type ExtFields, type RemotingCommand } from '@ledgermq/protocol';
 import type { GrpcClient } from './client.ts';
 import type { EndpointContext } from './context.ts';

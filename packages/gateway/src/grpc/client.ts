@@ -1,26 +1,24 @@
 import { randomUUID } from 'node:crypto';
-import { shapeKeeper } from '@ledgermq/platform/internal';
+import { shapeKeeper } from '@ledgermq/platform';
 import {
+  CLIENT_LANGUAGE,
+  CLIENT_PROTOCOL,
   createRequest,
   decodeCommand,
   encodeHeartbeat,
   encodeUnregisterClientHeader,
+  GRPC_SENDER_PREFIX,
+  grpcSenderOf,
+  MAY_LACK_CHECKER,
+  RateHintsByName,
   RequestCode,
   ResponseCode,
+  SHARES_ID,
+  type DeliveryPolicy,
   type ExtFields,
   type Frame,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import {
-  CLIENT_LANGUAGE,
-  CLIENT_PROTOCOL,
-  GRPC_SENDER_PREFIX,
-  grpcSenderOf,
-  MAY_LACK_CHECKER,
-  SHARES_ID,
-  type DeliveryPolicy,
-  RateHintsByName,
-} from '@ledgermq/protocol/internal';
 import type { MemoryHolder } from '@ledgermq/protocol/net';
 import { refusalOf, type ClientEnds, type LocalClient } from '../relay/local-client.ts';
 import type { EndpointContext } from './context.ts';

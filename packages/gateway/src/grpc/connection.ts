@@ -1,6 +1,6 @@
 import type { Http2Stream } from 'node:http2';
 import { Server, ServerCredentials, type Metadata } from '@grpc/grpc-js';
-import { grpcSignatureFields } from '@ledgermq/protocol/internal';
+import { grpcSignatureFields } from '@ledgermq/protocol';
 import type { MemoryHolder, Rejection, SocketPort } from '@ledgermq/protocol/net';
 import type { ClientEnds } from '../relay/local-client.ts';
 import { Call, type OpenCall } from './call.ts';

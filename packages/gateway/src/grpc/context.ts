@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@ledgermq/platform';
-import type { Reservations } from '@ledgermq/protocol/internal';
+import type { Reservations } from '@ledgermq/protocol';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
 import type { Relay } from '../relay/local-client.ts';
 import type { Placement } from './placement.ts';

@@ -1,6 +1,5 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { within } from '@ledgermq/platform/internal';
-import { lapseNoticeMs, type Lease, type Settlement, type SettleResult } from '@ledgermq/protocol/internal';
+import { within, type Clock, type TimerHandle } from '@ledgermq/platform';
+import { lapseNoticeMs, type Lease, type Settlement, type SettleResult } from '@ledgermq/protocol';
 import type { CallConnection, Whereabouts } from './presence.ts';
 import { Signal } from './signal.ts';
 

@@ -1,5 +1,5 @@
-import { nextTurn, within } from '@ledgermq/platform/internal';
-import { Reservations } from '@ledgermq/protocol/internal';
+import { nextTurn, within } from '@ledgermq/platform';
+import { Reservations } from '@ledgermq/protocol';
 import { RepeatingTimer, type SocketPort, type TlsAcceptor } from '@ledgermq/protocol/net';
 import type { ClientEnds } from '../relay/local-client.ts';
 import { GrpcClients } from './clients.ts';

@@ -1,17 +1,18 @@
 import { inspect } from 'node:util';
 import type { Logger, TimerHandle } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import { acceptProxied, joinHostPort, listenOnce, plainHost, withPort } from '@ledgermq/protocol/internal';
-import { ClientPlaces, RejectionLog } from '@ledgermq/protocol/net';
-import type {
-  MemoryBudget,
-  NetPorts,
-  ProxiedConnection,
-  Refusal,
-  Rejection,
-  ServerPort,
-  SocketPort,
-  TlsAcceptor,
+import { messageOf } from '@ledgermq/platform/program';
+import { acceptProxied, joinHostPort, listenOnce, plainHost, withPort } from '@ledgermq/protocol';
+import {
+  ClientPlaces,
+  RejectionLog,
+  type MemoryBudget,
+  type NetPorts,
+  type ProxiedConnection,
+  type Refusal,
+  type Rejection,
+  type ServerPort,
+  type SocketPort,
+  type TlsAcceptor,
 } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import type { GrpcEndpoint } from './endpoint.ts';

@@ -1,6 +1,6 @@
 import { KeyObject, webcrypto } from 'node:crypto';
 import { silentLogger, type Clock } from '@ledgermq/platform';
-import { ServerTls } from '@ledgermq/protocol/internal/tls';
+import { ServerTls } from '@ledgermq/protocol/tls';
 import type { TlsAcceptor } from '@ledgermq/protocol/net';
 // @peculiar/x509 expects the metadata functions of `Reflect`.
 import 'reflect-metadata';

@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Clock } from '@ledgermq/platform';
-import { javaStringHash } from '@ledgermq/protocol';
-import { placeOfKey } from '@ledgermq/protocol/internal';
+import { javaStringHash, placeOfKey } from '@ledgermq/protocol';
 import type { Relay } from '../relay/local-client.ts';
 import type { Route, RoutePart } from './routes.ts';
 import { CallError, Code } from './status.ts';

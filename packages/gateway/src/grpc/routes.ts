@@ -1,7 +1,13 @@
-import type { Clock } from '@ledgermq/platform';
-import { within } from '@ledgermq/platform/internal';
-import { RequestCode, ResponseCode, type ExtFields, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeTopicQueues, WAS_NOWHERE, type TopicQueues } from '@ledgermq/protocol/internal';
+import { within, type Clock } from '@ledgermq/platform';
+import {
+  decodeTopicQueues,
+  RequestCode,
+  ResponseCode,
+  WAS_NOWHERE,
+  type ExtFields,
+  type RemotingCommand,
+  type TopicQueues,
+} from '@ledgermq/protocol';
 import type { Relay } from '../relay/local-client.ts';
 import { CallError, Code, errorOf } from './status.ts';
 import { Signal } from './signal.ts';

@@ -1,5 +1,9 @@
-import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { decodeAccessRefusal, isUnknownOutcome } from '@ledgermq/protocol/internal';
+import {
+  decodeAccessRefusal,
+  isUnknownOutcome,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 
 /** The codes of RocketMQ's gRPC protocol that the gateway uses. They are part of a response, whose gRPC status is OK. */
 export const Code = {

@@ -1,5 +1,4 @@
-import type { ClusterSecret } from '@ledgermq/protocol';
-import { signAddresses, writeSignedProxyHeader } from '@ledgermq/protocol/internal';
+import { signAddresses, writeSignedProxyHeader, type ClusterSecret } from '@ledgermq/protocol';
 import { writeProxyHeader, type ProxiedConnection } from '@ledgermq/protocol/net';
 
 /** Writes the PROXY header that tells a node the address of a client. */

@@ -1,6 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import type { ClusterSecret } from '@ledgermq/protocol';
-import { isReplacedTerm, isRestoredTerm, joinHostPort } from '@ledgermq/protocol/internal';
+import { isReplacedTerm, isRestoredTerm, joinHostPort, type ClusterSecret } from '@ledgermq/protocol';
 import type { Connection, NetPorts } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import type { HeaderWriter } from './client-address.ts';

@@ -1,6 +1,13 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import { createRequest, RequestCode, ResponseCode, type ClusterSecret } from '@ledgermq/protocol';
-import { gatewayGreeting, GROUP_LIVENESS_MS, SEND_WAIT_FIELD } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  gatewayGreeting,
+  GROUP_LIVENESS_MS,
+  RequestCode,
+  ResponseCode,
+  SEND_WAIT_FIELD,
+  type ClusterSecret,
+} from '@ledgermq/protocol';
 import {
   connect,
   CONNECTION_DEFAULTS,

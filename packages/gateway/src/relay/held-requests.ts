@@ -1,7 +1,14 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import { CommandFlag, decodeCommand, encodeCommand, FRAME_PREFIX_BYTES } from '@ledgermq/protocol';
-import type { SerializeType } from '@ledgermq/protocol';
-import { HELD_BACK_FLAG, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
+import {
+  CommandFlag,
+  decodeCommand,
+  encodeCommand,
+  FRAME_PREFIX_BYTES,
+  HELD_BACK_FLAG,
+  RELAY_NOTE_FLAG,
+  withRelayNote,
+  type SerializeType,
+} from '@ledgermq/protocol';
 import type { NodeLink } from './node-link.ts';
 import { PendingTable } from './pending-table.ts';
 

@@ -1,4 +1,4 @@
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import { RequestCode } from '@ledgermq/protocol';
 
 /** Exceeds the number of groups that a client leaves between two heartbeats, which are 30 s apart. */

@@ -1,5 +1,4 @@
-import { RequestCode } from '@ledgermq/protocol';
-import { BROKER_REQUESTS, isSendCode } from '@ledgermq/protocol/internal';
+import { BROKER_REQUESTS, isSendCode, RequestCode } from '@ledgermq/protocol';
 
 /**
  * What the client of a link waits for, the most urgent first.

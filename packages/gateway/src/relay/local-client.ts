@@ -6,10 +6,11 @@ import {
   isResponse,
   peekRequest,
   ResponseCode,
+  splitFrame,
+  unknownOutcomeRemark,
   type Frame,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { splitFrame, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
 import type { ClientSession, SessionClient } from './client-session.ts';
 import { PendingTable } from './pending-table.ts';
 

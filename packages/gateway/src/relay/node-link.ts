@@ -1,7 +1,5 @@
-import type { TimerHandle } from '@ledgermq/platform';
-import { ownCopy } from '@ledgermq/platform/internal';
-import type { Frame } from '@ledgermq/protocol';
-import { REMOTE_LIVENESS_MS, type FrameGate } from '@ledgermq/protocol/internal';
+import { ownCopy, type TimerHandle } from '@ledgermq/platform';
+import { REMOTE_LIVENESS_MS, type Frame, type FrameGate } from '@ledgermq/protocol';
 import {
   connect,
   CONNECTION_DEFAULTS,

@@ -1,4 +1,4 @@
-import { LARGE_SEND_BYTES } from '@ledgermq/protocol/internal';
+import { LARGE_SEND_BYTES } from '@ledgermq/protocol';
 
 /** This much may always wait, unless memory is short. */
 const BYTES_MIN = 32 * 1024 * 1024;

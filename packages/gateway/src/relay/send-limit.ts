@@ -1,4 +1,4 @@
-import { LONG_WAIT_BYTES_MAX, SEND_WAIT_MS, SendPace } from '@ledgermq/protocol/internal';
+import { LONG_WAIT_BYTES_MAX, SEND_WAIT_MS, SendPace } from '@ledgermq/protocol';
 
 /** A master is slow for a client while all its sends take longer. Its rate is measured over the same time. */
 const SLOW_MS = 1_000;

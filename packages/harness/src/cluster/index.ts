@@ -1,3 +1,5 @@
+export { masterOf, statusOf, waitForCatchUp, waitForMasters, waitForRoutes } from './cluster-state.ts';
+export { freePortOfUp, portsOfUp } from './ports-of-up.ts';
 export {
   clientOptions,
   createCluster,
@@ -7,5 +9,3 @@ export {
   type ClusterOptions,
   type TestCluster,
 } from './test-cluster.ts';
-export { masterOf, statusOf, waitForCatchUp, waitForMasters, waitForRoutes } from './cluster-state.ts';
-export { freePortOfUp, portsOfUp } from './ports-of-up.ts';

@@ -5,7 +5,8 @@ import {
   type ClusterLayout,
   type LocalClusterOptions,
 } from '@ledgermq/cluster';
-import { runCli, scratchFolder, until, type Owner, type RunOptions, type RunResult } from '@ledgermq/harness';
+import { runCli, scratchFolder, until, type Owner, type RunResult } from '@ledgermq/harness';
+import type { RunOptions } from '../program.ts';
 import { waitForMasters } from './cluster-state.ts';
 
 type Shape = Omit<Parameters<typeof layoutOnFreePorts>[0], 'dataDir'>;

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { replaceFile } from '@ledgermq/platform/internal/program';
-import { syncDirectoryNow } from '@ledgermq/store/internal';
+import { replaceFile } from '@ledgermq/platform/program';
+import { syncDirectoryNow } from '@ledgermq/store';
 import type { KvStore } from './kv-store.ts';
 
 /**

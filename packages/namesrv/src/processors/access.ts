@@ -6,16 +6,19 @@ import {
   type Refusals,
   type Scope,
   type UserDirectory,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import {
+  claimOf,
   ClusterProofs,
   ClusterSecret,
   createResponse,
   isOneway,
+  namedResources,
+  NAMESRV_REQUESTS,
   ResponseCode,
+  type Needs,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { claimOf, namedResources, NAMESRV_REQUESTS, type Needs } from '@ledgermq/protocol/internal';
 import { addressList, type NamesrvSettings } from '@ledgermq/settings';
 
 type AccessConfig = NamesrvSettings & { readonly clusterSecret: string | null };

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { NodeChanges } from '@ledgermq/protocol/internal';
+import type { NodeChanges } from '@ledgermq/protocol';
 import { done, type Processor } from './processor.ts';
 
 export const listChanges: Processor = (request, _context, { changes }) => {

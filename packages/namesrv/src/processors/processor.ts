@@ -1,7 +1,12 @@
-import type { AuditLog, RecentChanges } from '@ledgermq/access/internal';
-import type { ThrottledWarnings } from '@ledgermq/platform/internal';
-import { createResponse, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import type { MissingTopics, NamesrvRequestCode } from '@ledgermq/protocol/internal';
+import type { AuditLog, RecentChanges } from '@ledgermq/access';
+import type { ThrottledWarnings } from '@ledgermq/platform';
+import {
+  createResponse,
+  ResponseCode,
+  type MissingTopics,
+  type NamesrvRequestCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { KvConfig } from '../kv/kv-config.ts';
 import type { ListenerViews } from '../routes/listener-views.ts';
 import type { RouteTable } from '../routes/route-table.ts';

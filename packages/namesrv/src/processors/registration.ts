@@ -1,5 +1,7 @@
 import {
   ACCEPTS_CHANGES,
+  ACCEPTS_PAGES,
+  ACTIVE_GROUPS,
   ALL_TOPICS_NEEDED,
   CHANGES_SINCE,
   checkRegistrationBodyCrc,
@@ -9,23 +11,19 @@ import {
   encodeRegisterBrokerResponseHeader,
   MASTER_AWAY,
   MASTER_NODE_ID,
+  MORE_TOPICS,
   NODE_ID,
   ORDER_TOPIC_NAMESPACE,
-  REMOVED_TOPICS,
-  RegistrationReader,
   registrationBodyCrc,
+  RegistrationReader,
+  REMOVED_TOPICS,
   ResponseCode,
-  type DataVersion,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
-  ACCEPTS_PAGES,
-  ACTIVE_GROUPS,
-  MORE_TOPICS,
   RESTORE_ID,
   TOPIC_DIGESTS,
   TOPIC_DIGESTS_CHARS_MAX,
-} from '@ledgermq/protocol/internal';
+  type DataVersion,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { parseListenerAddress } from '@ledgermq/settings';
 import { type ProcessorPorts, type RequestContext, done, failed } from './processor.ts';
 import type { BrokerRegistration, TableChanges } from '../routes/broker-registration.ts';

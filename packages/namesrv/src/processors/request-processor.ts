@@ -1,21 +1,19 @@
-import { isAdministrative, watchChange } from '@ledgermq/access/internal';
+import { isAdministrative, watchChange } from '@ledgermq/access';
 import {
+  ACTIVE_GROUPS,
   createResponse,
   decodeSettingChanges,
   encodePropertiesText,
+  FIRST_START,
+  NAMESRV_REQUESTS,
   notSupportedRemark,
   ProtocolError,
   RequestCode,
   ResponseCode,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
-  ACTIVE_GROUPS,
-  NAMESRV_REQUESTS,
-  FIRST_START,
   RESTORE_ID,
   type NamesrvRequestCode,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { Steps } from '../routes/route-texts.ts';
 import { brokerProcessors } from './broker-requests.ts';
 import { listChanges } from './changes.ts';

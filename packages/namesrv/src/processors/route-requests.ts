@@ -1,22 +1,20 @@
 import {
+  CAPACITIES,
   createResponse,
   decodeRouteRequestHeader,
   decodeTopicsByClusterHeader,
+  encodeAbsentQueues,
+  encodeDiagnostics,
   encodeTopicList,
   joinClusterInfo,
   joinTopicRoute,
+  nearlyFull,
+  ONLY_CHECKS,
   ORDER_TOPIC_NAMESPACE,
   RequestCode,
   ResponseCode,
   TopicPerm,
 } from '@ledgermq/protocol';
-import {
-  encodeAbsentQueues,
-  encodeDiagnostics,
-  ONLY_CHECKS,
-  CAPACITIES,
-  nearlyFull,
-} from '@ledgermq/protocol/internal';
 import { topicListText } from '../routes/route-texts.ts';
 import { type Processor, type Processors, type SteppedProcessor, done } from './processor.ts';
 import { isWiped } from './write-permission.ts';

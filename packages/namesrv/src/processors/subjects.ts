@@ -1,11 +1,11 @@
-import type { State, Subject } from '@ledgermq/access/internal';
+import type { State, Subject } from '@ledgermq/access';
 import {
   decodeDeleteTopicHeader,
   decodeKvKeyHeader,
   decodeWritePermHeader,
+  type NamesrvRequest,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import type { NamesrvRequest } from '@ledgermq/protocol/internal';
 import { nodeActionOf } from './node-actions.ts';
 import type { ProcessorPorts } from './processor.ts';
 import { isWiped } from './write-permission.ts';

@@ -1,5 +1,11 @@
-import { decodeRecordPage, encodeRecordPage, UserStore } from '@ledgermq/access/internal';
-import type { CredentialKeys, RecordFeed, UserDirectory } from '@ledgermq/access/internal';
+import {
+  decodeRecordPage,
+  encodeRecordPage,
+  UserStore,
+  type CredentialKeys,
+  type RecordFeed,
+  type UserDirectory,
+} from '@ledgermq/access';
 import { asOneway, createRequest, encodeCommand, RequestCode } from '@ledgermq/protocol';
 
 /** The connection of a node that has proved the cluster secret. */

@@ -1,5 +1,4 @@
-import { MASTER_ID } from '@ledgermq/protocol';
-import { decodeActiveGroups, shareInDigest } from '@ledgermq/protocol/internal';
+import { decodeActiveGroups, MASTER_ID, shareInDigest } from '@ledgermq/protocol';
 import type { BrokerRegistration } from './broker-registration.ts';
 import type { RouteTableLimits } from './route-limits.ts';
 

@@ -1,10 +1,14 @@
-import { isRetryTopic, MASTER_ID, sameDataVersion, TopicPerm, type DataVersion } from '@ledgermq/protocol';
 import {
   decodeActiveGroups,
+  isRetryTopic,
   laterMasterRefusal,
+  MASTER_ID,
   otherClusterRefusal,
+  sameDataVersion,
+  TopicPerm,
   type Capacity,
-} from '@ledgermq/protocol/internal';
+  type DataVersion,
+} from '@ledgermq/protocol';
 import { AbsentGroups } from './absent-groups.ts';
 import type { BrokerRegistration, RegisterResult, TableChanges } from './broker-registration.ts';
 import { routeTableLimits, type RouteTableLimits } from './route-limits.ts';

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { isIPv4, isIPv6 } from 'node:net';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import { ProtocolError } from '../errors.ts';
 
 /** An address as encoded in records and message ids. Create one per connection, not per message. */

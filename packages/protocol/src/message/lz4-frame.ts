@@ -1,4 +1,4 @@
-import { runAtOnce } from '@ledgermq/platform/internal';
+import { runAtOnce } from '@ledgermq/platform';
 import { freeBuffer } from './free-buffer.ts';
 
 const MAGIC = 0x184d2204;

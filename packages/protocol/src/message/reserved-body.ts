@@ -1,7 +1,6 @@
 import type { Transform } from 'node:stream';
 import zlib from 'node:zlib';
-import type { Clock } from '@ledgermq/platform';
-import { ownCopy, runInTurns } from '@ledgermq/platform/internal';
+import { ownCopy, runInTurns, type Clock } from '@ledgermq/platform';
 import { BODY_BYTES_MAX, decompressWithin, tooLarge } from './body-compression.ts';
 import { freeBuffer } from './free-buffer.ts';
 import { lz4Steps, TOO_LARGE } from './lz4-frame.ts';

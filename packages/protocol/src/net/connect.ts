@@ -1,5 +1,4 @@
-import type { TimerHandle } from '@ledgermq/platform';
-import { joinHostPort } from '@ledgermq/platform/internal';
+import { joinHostPort, type TimerHandle } from '@ledgermq/platform';
 import { ConnectionError } from './connection-error.ts';
 import { Connection } from './connection.ts';
 import type { ConnectionOptions } from './connection-options.ts';

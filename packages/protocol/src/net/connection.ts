@@ -1,5 +1,4 @@
-import type { TimerHandle } from '@ledgermq/platform';
-import { joinHostPort, ownCopy, realTime, shapeKeeper } from '@ledgermq/platform/internal';
+import { joinHostPort, ownCopy, realTime, shapeKeeper, type TimerHandle } from '@ledgermq/platform';
 import { asOneway, decodeCommand, encodeCommand } from '../frame/command.ts';
 import type { RemotingCommand } from '../frame/command.ts';
 import { checkFrameSize, type Frame } from '../frame/frame.ts';

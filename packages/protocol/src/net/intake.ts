@@ -1,5 +1,4 @@
-import type { TimerHandle } from '@ledgermq/platform';
-import { shapeKeeper } from '@ledgermq/platform/internal';
+import { shapeKeeper, type TimerHandle } from '@ledgermq/platform';
 import { FRAME_PREFIX_BYTES, frameBytes, FrameDecoder } from '../frame/frame.ts';
 import type { Frame } from '../frame/frame.ts';
 import type { ConnectionOptions } from './connection-options.ts';

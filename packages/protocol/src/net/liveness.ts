@@ -1,5 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { untilBeat } from '@ledgermq/platform/internal';
+import { untilBeat, type Clock, type TimerHandle } from '@ledgermq/platform';
 import type { ProbeEvents } from './probe.ts';
 
 /** The connection that a `Liveness` watches. */

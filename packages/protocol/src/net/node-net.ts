@@ -1,5 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { realTime, startTimer, stopTimer } from '@ledgermq/platform/internal';
+import { realTime, startTimer, stopTimer, type Clock, type TimerHandle } from '@ledgermq/platform';
 import { randomUUID } from 'node:crypto';
 import { ADDRCONFIG, lookup } from 'node:dns';
 import { connect, createServer, type LookupFunction, Socket } from 'node:net';

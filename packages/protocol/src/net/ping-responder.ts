@@ -1,5 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { untilBeat } from '@ledgermq/platform/internal';
+import { untilBeat, type Clock, type TimerHandle } from '@ledgermq/platform';
 import type { Frame } from '../frame/frame.ts';
 import { ConnectionError } from './connection-error.ts';
 import type { Intake } from './intake.ts';

@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Clock } from '@ledgermq/platform';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy, type Clock } from '@ledgermq/platform';
 import { DelegatingSocket } from './delegating-socket.ts';
 import type { SocketEvents, SocketPort } from './ports.ts';
 import { readProxyHeader, type ProxiedConnection, type ProxySignature } from './proxy-header.ts';

@@ -1,5 +1,4 @@
-import type { Clock, Logger } from '@ledgermq/platform';
-import { ThrottledWarnings } from '@ledgermq/platform/internal';
+import { ThrottledWarnings, type Clock, type Logger } from '@ledgermq/platform';
 import { ProtocolError } from '../errors.ts';
 import type { Refusal } from './client-places.ts';
 import { ConnectionError } from './connection-error.ts';

@@ -1,6 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import type { Logger } from '@ledgermq/platform';
-import { joinHostPort } from '@ledgermq/platform/internal';
+import { joinHostPort, type Logger } from '@ledgermq/platform';
 import { createRequest, createResponse, decodeCommand, encodeCommand } from '../frame/command.ts';
 import type { Frame } from '../frame/frame.ts';
 import { RequestCode } from '../frame/request-code.ts';

@@ -1,5 +1,5 @@
 // Reads, checks, writes and describes all options of a topic or a consumer group at once. `table` is TOPIC_OPTIONS or GROUP_OPTIONS.
-import { durationArgument } from '@ledgermq/platform/internal';
+import { durationArgument } from '@ledgermq/platform';
 import { isInRange, rangeText } from './attribute.ts';
 import type { Attributes, OptionAttribute, OptionValue } from './attribute.ts';
 

@@ -2,7 +2,7 @@
 // the HTTP schemas and the display are derived from these rows. CONTRIBUTING.md says how to add one.
 //
 // Only a master checks a change against this table, before it proposes the change. An entry of the log applies whatever it holds.
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { isInRange, numberOption, oneOf, rangeText, switchOption } from './attribute.ts';
 import type { Attribute, Attributes, OptionAttribute } from './attribute.ts';
 import { decodeLimits, LIMITS_PREFIX } from './group-limits.ts';

@@ -1,5 +1,5 @@
 // What a row of attribute-table.ts can say about an attribute, and what follows from it for the text that brokers store.
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 
 /** The attributes of one topic or consumer group, by their names on the wire. */
 export type Attributes = Readonly<Record<string, string>>;

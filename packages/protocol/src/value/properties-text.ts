@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { readProperties } from '@ledgermq/platform/internal';
+import { readProperties } from '@ledgermq/platform';
 import { ProtocolError } from '../errors.ts';
 
 /** Java's properties format, in which settings are sent: a line `name=value` for each. */

@@ -1,6 +1,7 @@
 import test from 'ava';
 
-import { DeferredTasks, type Resumable } from '../../src/net/index.ts';
+import { DeferredTasks } from '../../src/net/index.ts';
+import type { Resumable } from '../../src/net/turn-flush.ts';
 
 test('tasks run in order, in several iterations if they take long, and may add others', (t) => {
   const waiting: Resumable[] = [];

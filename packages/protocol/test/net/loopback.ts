@@ -7,13 +7,8 @@ import { createRequest, createResponse, decodeCommand, encodeCommand } from '../
 import type { RemotingCommand } from '../../src/frame/command.ts';
 import type { Frame } from '../../src/frame/frame.ts';
 import { Listener, connect } from '../../src/net/index.ts';
-import type {
-  Connection,
-  ConnectionOptions,
-  ListenerHandler,
-  ListenerOptions,
-  Refusal,
-} from '../../src/net/index.ts';
+import type { Connection, ConnectionOptions, ListenerOptions, Refusal } from '../../src/net/index.ts';
+import type { ListenerHandler } from '../../src/net/listener.ts';
 
 export const SMALL: ConnectionOptions = {
   frameBytesMax: 1_048_576,

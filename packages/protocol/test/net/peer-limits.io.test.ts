@@ -4,7 +4,8 @@ import { until } from '@ledgermq/harness';
 import { createRequest, createResponse, decodeCommand, encodeCommand } from '../../src/frame/command.ts';
 import type { Frame } from '../../src/frame/frame.ts';
 import { ConnectionError, Listener, MemoryBudget } from '../../src/net/index.ts';
-import type { Connection, PeerLimits } from '../../src/net/index.ts';
+import type { Connection } from '../../src/net/index.ts';
+import type { PeerLimits } from '../../src/net/connection-options.ts';
 import { Recorder, SMALL, dial, dialRaw, echo, request, serve, settled } from './loopback.ts';
 
 const KIB = 1024;

@@ -3,7 +3,8 @@ import { Buffer } from 'node:buffer';
 import { encodeCommand, createRequest } from '../../src/frame/command.ts';
 import type { Frame } from '../../src/frame/frame.ts';
 import { CONNECTION_DEFAULTS, Connection, TurnFlush } from '../../src/net/index.ts';
-import type { NetPorts, SocketEvents, SocketPort } from '../../src/net/index.ts';
+import type { NetPorts, SocketPort } from '../../src/net/index.ts';
+import type { SocketEvents } from '../../src/net/ports.ts';
 
 /** The size of one read, and the maximum number of reads from one socket per event-loop iteration. */
 const CHUNK_BYTES = 65_536;

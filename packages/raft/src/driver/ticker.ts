@@ -1,5 +1,4 @@
-import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { untilBeat } from '@ledgermq/platform/internal';
+import { untilBeat, type Clock, type Logger, type TimerHandle } from '@ledgermq/platform';
 import type { RaftConfig } from '../ports/config.ts';
 
 export interface TickerOptions {

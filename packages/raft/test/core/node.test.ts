@@ -2,12 +2,12 @@ import test from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import {
   INITIAL_HARD_STATE,
-  RaftNode,
   configurationOf,
   raftConfigDefaults,
   type Message,
   type RaftConfig,
 } from '../../src/index.ts';
+import { RaftNode } from '../../src/core/node.ts';
 import { MemoryLogStorage } from '../../testing/memory-storage.ts';
 import { Cluster, ledByN1 } from '../cluster.ts';
 import { allEntries } from '../simulated-disk.ts';

@@ -1,4 +1,4 @@
-import { isObject, joinHostPort } from '@ledgermq/platform/internal';
+import { isObject, joinHostPort } from '@ledgermq/platform';
 import { parseHostPort } from '../schema/host-port.ts';
 import { readSettings, type Reading } from '../schema/settings-reader.ts';
 import { brokerRelations } from './broker-relations.ts';

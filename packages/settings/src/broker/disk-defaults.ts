@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import type { BrokerSettings } from './broker-settings.ts';
 import { diskLimitsOf, hasLoweredRatio, LOCAL_FREE_BYTES } from './disk-limits.ts';
 

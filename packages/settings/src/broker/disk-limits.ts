@@ -1,5 +1,5 @@
 // The free space at which a node deletes messages and refuses sends. See docs/decisions/0100-disk-limits-in-bytes.md.
-import { bytesText } from '@ledgermq/platform/internal';
+import { bytesText } from '@ledgermq/platform';
 import type { Fault } from '../schema/fault.ts';
 import type { BrokerSettings } from './broker-settings.ts';
 import { RATIO_DEFAULTS } from './store-settings.ts';

@@ -1,5 +1,5 @@
 import type { TObject, TSchema } from 'typebox';
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { Type } from '../schema/schema.ts';
 import type { Relation, SettingsOf } from '../schema/settings-reader.ts';
 import { optional, pemFile } from '../schema/value-types.ts';

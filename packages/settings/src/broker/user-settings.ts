@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { Type } from '../schema/schema.ts';
 import { flag, optional, text } from '../schema/value-types.ts';
 

@@ -1,4 +1,4 @@
-import { decodeText, readProperties, withoutMark } from '@ledgermq/platform/internal';
+import { decodeText, readProperties, withoutMark } from '@ledgermq/platform';
 import type { FileNotes, FileProperty } from './file-notes.ts';
 import { readJson } from './json-text.ts';
 

@@ -1,5 +1,4 @@
-import { suggestionOf } from '@ledgermq/platform';
-import type { Property } from '@ledgermq/platform/internal';
+import { suggestionOf, type Property } from '@ledgermq/platform';
 import type { Fault } from '../schema/fault.ts';
 import { nearestPath } from '../schema/nearest-path.ts';
 import {

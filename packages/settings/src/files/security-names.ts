@@ -1,4 +1,4 @@
-import { editDistance } from '@ledgermq/platform/internal';
+import { editDistance } from '@ledgermq/platform';
 
 /** RocketMQ's switches for protection. */
 const SWITCHES: readonly string[] = ['useTLS', 'aclEnable', 'authenticationEnabled', 'authorizationEnabled'];

@@ -1,4 +1,4 @@
-import { joinHostPort } from '@ledgermq/platform/internal';
+import { joinHostPort } from '@ledgermq/platform';
 import type { Fault } from '../schema/fault.ts';
 import type { HostPort } from '../schema/host-port.ts';
 import { dLegerPeersIn, type BrokerKeys } from './broker-keys.ts';

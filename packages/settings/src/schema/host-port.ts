@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { splitHostPort } from '@ledgermq/platform/internal';
+import { splitHostPort } from '@ledgermq/platform';
 
 export interface HostPort {
   readonly host: string;

@@ -1,5 +1,5 @@
 import type { Static, TObject, TSchema } from 'typebox';
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { allowedValues } from './allowed-values.ts';
 import { type Fault, unknownSetting } from './fault.ts';
 import { Check, Type } from './schema.ts';

@@ -1,5 +1,5 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import type { Observation } from '@ledgermq/checker/internal';
+import type { Observation } from '@ledgermq/checker';
 import { decodeProperties, readRecord, type MessageRecord } from '@ledgermq/protocol';
 import { reportAnomalies, type Reporter } from '../record/reporter.ts';
 import { idOfText } from '../workload/message-text.ts';

@@ -1,4 +1,4 @@
-import { sourceStack } from '@ledgermq/platform/internal/program';
+import { sourceStack } from '@ledgermq/platform/program';
 import type { SeedOutcome } from './seed-worker.ts';
 
 /** The failure of a seed. */

@@ -1,8 +1,6 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import type { HistoryRecorder } from '@ledgermq/checker';
-import { markJob } from '@ledgermq/checker/internal';
-import { decodeProperties, MessageProperty } from '@ledgermq/protocol';
-import { JobProperty } from '@ledgermq/protocol/internal';
+import { markJob, type HistoryRecorder } from '@ledgermq/checker';
+import { decodeProperties, JobProperty, MessageProperty } from '@ledgermq/protocol';
 import { queuesOf } from '../checks/final-logs.ts';
 import { recordsFrom } from '../checks/queue-records.ts';
 import type { Site } from '../operator/site.ts';

@@ -1,5 +1,5 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import type { Period } from '@ledgermq/checker/internal';
+import type { Period } from '@ledgermq/checker';
 import { cutOff } from '../faults/master-loss.ts';
 import type { ProgramHost } from '../machines/program-host.ts';
 import { retiring } from '../operator/broker-errands.ts';

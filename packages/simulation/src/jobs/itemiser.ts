@@ -1,6 +1,5 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import type { HistoryRecorder } from '@ledgermq/checker';
-import { markJob } from '@ledgermq/checker/internal';
+import { markJob, type HistoryRecorder } from '@ledgermq/checker';
 import type { MessageExt, WorkerContext } from '@ledgermq/client';
 import { createWorker } from '@ledgermq/client/ports';
 import { INTERVALS } from '../operator/senders.ts';

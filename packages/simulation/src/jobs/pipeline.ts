@@ -1,9 +1,8 @@
 import { crc32 } from 'node:zlib';
-import type { HistoryRecorder } from '@ledgermq/checker';
-import { markJob } from '@ledgermq/checker/internal';
+import { markJob, type HistoryRecorder } from '@ledgermq/checker';
 import type { MessageExt, MessageInit, WorkerContext } from '@ledgermq/client';
 import { createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { INTERVALS, kindOf } from '../operator/senders.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import type { Session } from '../world/terminal.ts';

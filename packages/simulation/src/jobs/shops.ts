@@ -1,7 +1,7 @@
 import type { HistoryRecorder } from '@ledgermq/checker';
 import { MQError, type Admin, type DefaultMQProducer } from '@ledgermq/client';
 import { createAdmin, createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { INTERVALS } from '../operator/senders.ts';
 import { queueName } from '../workload/topology.ts';
 import type { SimWorld } from '../world/sim-world.ts';

@@ -1,5 +1,5 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import type { JobFacts } from '@ledgermq/checker/internal';
+import type { JobFacts } from '@ledgermq/checker';
 import type { Site } from '../operator/site.ts';
 import { queueName } from '../workload/topology.ts';
 import type { SimWorld } from '../world/sim-world.ts';

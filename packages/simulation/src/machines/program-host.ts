@@ -1,4 +1,4 @@
-import type { ThreadPort } from '@ledgermq/broker/internal';
+import type { ThreadPort } from '@ledgermq/broker';
 import { join } from 'node:path/posix';
 import type { Disk, StateLevel } from '@ledgermq/store';
 import { MemoryDisk, MemoryLevel, type CrashMode } from '@ledgermq/store/testing';

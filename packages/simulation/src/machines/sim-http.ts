@@ -1,9 +1,9 @@
 import { request } from 'node:http';
 import { Duplex } from 'node:stream';
-import type { AdminTransport } from '@ledgermq/admin/internal';
-import type { AdminHost } from '@ledgermq/broker/internal';
+import type { AdminTransport } from '@ledgermq/admin';
+import type { AdminHost } from '@ledgermq/broker';
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { splitHostPort } from '@ledgermq/protocol';
 import type { NetPorts, SocketPort } from '@ledgermq/protocol/net';
 
 /** Connects the real HTTP server of an admin port to the simulated network. */

@@ -1,4 +1,4 @@
-import type { ThreadPort } from '@ledgermq/broker/internal';
+import type { ThreadPort } from '@ledgermq/broker';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import type { Process } from './process.ts';
 import type { Scheduler } from './scheduler.ts';

@@ -1,8 +1,8 @@
-import { createTopic, execute, updateTopic } from '@ledgermq/admin/internal';
+import { createTopic, execute, updateTopic } from '@ledgermq/admin';
 import type { DefaultMQAdmin, EnsureTopicOptions } from '@ledgermq/client';
 import type { TopicSettings } from '@ledgermq/client/internal';
 import { createAdmin } from '@ledgermq/client/ports';
-import { leavesFor } from '@ledgermq/protocol/internal';
+import { leavesFor } from '@ledgermq/protocol';
 import type { Site } from '../operator/site.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { doctorWarnings } from '../world/doctor.ts';

@@ -1,5 +1,5 @@
 import { createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { SimWorld } from '../world/sim-world.ts';
 import { Terminal } from '../world/terminal.ts';
 

@@ -1,5 +1,5 @@
 // Injected bugs, for other programs that must find them.
-export { mutantNamed, mutants } from './catalogue.ts';
+export { mutants } from './catalogue.ts';
 export { editsOf, type Mutant } from './mutant.ts';
 export { occurrences } from './mutated-source.ts';
-export { loadedMutant, moduleUrl, plantMutant } from './plant.ts';
+export { moduleUrl, plantMutant } from './plant.ts';

@@ -1,5 +1,5 @@
-import type { BackupMachine } from '@ledgermq/admin/internal/backup';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import type { BackupMachine } from '@ledgermq/admin/backup';
+import { splitHostPort } from '@ledgermq/protocol';
 import type { Life } from '../machines/program-host.ts';
 
 const CONNECT_MS = 1_000;

@@ -1,4 +1,4 @@
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { GROUP_NAMES } from '../world/layout.ts';
 import type { Drawing, Errand } from './errand.ts';

@@ -1,6 +1,6 @@
-import * as plans from '@ledgermq/admin/internal';
-import type { Change } from '@ledgermq/admin/internal';
-import { backupChange, restoreChange } from '@ledgermq/admin/internal/backup';
+import * as plans from '@ledgermq/admin';
+import type { Change } from '@ledgermq/admin';
+import { backupChange, restoreChange } from '@ledgermq/admin/backup';
 import type { BrokerConfig } from '@ledgermq/broker';
 import type { GroupChanges } from '@ledgermq/client/internal';
 import type { Session } from '../world/terminal.ts';

@@ -1,5 +1,5 @@
-import type { Change } from '@ledgermq/admin/internal';
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { Change } from '@ledgermq/admin';
+import type { ClusterView } from '@ledgermq/protocol';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import type { Terminal } from '../world/terminal.ts';
 import type { Changes } from './changes.ts';

@@ -1,4 +1,4 @@
-import { execute } from '@ledgermq/admin/internal';
+import { execute } from '@ledgermq/admin';
 import { asError } from '@ledgermq/client/internal';
 import { RunAborted } from '../run/run.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';

@@ -1,7 +1,7 @@
 import type { HistoryRecorder } from '@ledgermq/checker';
 import { MQError, type LocalTransactionState, type MessageInit } from '@ledgermq/client';
 import { createProducer, createTransactionProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { WALL_START_MS } from '../machines/machine-clock.ts';
 import { idOfText, messageText } from '../workload/message-text.ts';
 import type { SimWorld } from '../world/sim-world.ts';

@@ -1,5 +1,5 @@
 import { Broker } from '@ledgermq/broker';
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 import type { Run } from '../run/run.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { currentMembers } from '../world/current-members.ts';

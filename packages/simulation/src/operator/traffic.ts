@@ -1,5 +1,10 @@
-import { checkHistory, collectHistory, describeAnomaly, type HistoryRecorder } from '@ledgermq/checker';
-import { checkKeyOrder } from '@ledgermq/checker/internal';
+import {
+  checkHistory,
+  checkKeyOrder,
+  collectHistory,
+  describeAnomaly,
+  type HistoryRecorder,
+} from '@ledgermq/checker';
 import { WALL_START_MS } from '../machines/machine-clock.ts';
 import { recorderOf } from '../record/history.ts';
 import type { Reporter } from '../record/reporter.ts';

@@ -1,9 +1,8 @@
-import { execute, groupActivity, purgeTopic } from '@ledgermq/admin/internal';
-import type { Period } from '@ledgermq/checker/internal';
+import { execute, groupActivity, purgeTopic } from '@ledgermq/admin';
+import type { Period } from '@ledgermq/checker';
 import { createAdmin, createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { RequestCode } from '@ledgermq/protocol';
-import { missedInQueues } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { missedInQueues, RequestCode } from '@ledgermq/protocol';
 import type { Site } from '../operator/site.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { Terminal, type Command, type Session } from '../world/terminal.ts';

@@ -1,5 +1,5 @@
 import { createPushConsumer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { Run } from '../run/run.ts';
 import { Terminal, type Session } from '../world/terminal.ts';
 import { TOPICS, type Attempts, type Job, type JobOrder } from './jobs.ts';

@@ -1,4 +1,4 @@
-import type { Period } from '@ledgermq/checker/internal';
+import type { Period } from '@ledgermq/checker';
 
 /** The topic that is purged, one whose retries share the retry topics with it, and one with a short retention. */
 export const TOPICS = ['purged', 'kept', 'brief'] as const;

@@ -1,12 +1,15 @@
 import {
+  AnomalyList,
+  checkTimers,
+  checkTransactions,
   collectHistory,
   type Anomaly,
   type HistoryRecord,
   type HistoryRecorder,
+  type Observation,
   type OpenOperation,
   type Operation,
 } from '@ledgermq/checker';
-import { AnomalyList, checkTimers, checkTransactions, type Observation } from '@ledgermq/checker/internal';
 import { recorderOf, withUnknownOutcome } from './history.ts';
 
 /** What the queues have held by the end of a run. */

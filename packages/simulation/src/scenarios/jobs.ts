@@ -1,5 +1,4 @@
-import { collectHistory, type HistoryRecorder } from '@ledgermq/checker';
-import { checkJobs, markJob } from '@ledgermq/checker/internal';
+import { checkJobs, collectHistory, markJob, type HistoryRecorder } from '@ledgermq/checker';
 import { createAdmin } from '@ledgermq/client/ports';
 import type { Relaxations } from '../checks/relaxations.ts';
 import { Archive } from '../jobs/archive.ts';

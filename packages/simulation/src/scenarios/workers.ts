@@ -1,4 +1,4 @@
-import type { Period } from '@ledgermq/checker/internal';
+import type { Period } from '@ledgermq/checker';
 import { recordsFrom } from '../checks/queue-records.ts';
 import type { Relaxations } from '../checks/relaxations.ts';
 import type { ProgramHost } from '../machines/program-host.ts';

@@ -1,4 +1,4 @@
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { ClientPorts } from './client-ports.ts';

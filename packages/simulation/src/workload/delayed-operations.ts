@@ -1,4 +1,4 @@
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import {
   createRequest,
   decodeSendResponseHeader,

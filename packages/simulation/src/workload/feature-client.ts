@@ -1,4 +1,4 @@
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { Program } from '../machines/program-host.ts';
 import { AnyNodeRequests } from './any-node-requests.ts';
 import type { ClientPorts } from './client-ports.ts';

@@ -6,7 +6,7 @@ import {
   type HandlerCall,
   type MessageFate,
   type Period,
-} from '@ledgermq/checker/internal';
+} from '@ledgermq/checker';
 
 /** A message for a group of workers, with what it does to a handler. */
 export interface Job {

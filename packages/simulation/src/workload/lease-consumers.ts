@@ -1,21 +1,19 @@
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import {
   createRequest,
   decodeProperties,
-  MessageProperty,
-  RequestCode,
-  ResponseCode,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
   decodeReceivedMessages,
   decodeSettleResults,
   encodeReceiveHeader,
   encodeSettleHeader,
   encodeSettlements,
+  MessageProperty,
+  RequestCode,
+  ResponseCode,
   type ReceivedMessage,
+  type RemotingCommand,
   type Settlement,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { AnyNodeRequests } from './any-node-requests.ts';
 import type { ClientPorts } from './client-ports.ts';

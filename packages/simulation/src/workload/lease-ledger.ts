@@ -1,11 +1,13 @@
 import {
+  checkLeases,
   collectHistory,
   describeOperation,
+  type AnomalyList,
   type HistoryRecorder,
   type OpenOperation,
   type Operation,
+  type Period,
 } from '@ledgermq/checker';
-import { checkLeases, type AnomalyList, type Period } from '@ledgermq/checker/internal';
 import { NS_PER_MS, recorderOf } from '../record/history.ts';
 
 /** One delivery of a message by a lease. All times are real times, ms. */

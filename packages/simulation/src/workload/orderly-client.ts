@@ -5,7 +5,7 @@ import type {
   DefaultMQPushConsumer,
   MessageExt,
 } from '@ledgermq/client';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { ClientPorts } from './client-ports.ts';
 import { ConsumerProgram } from './consumer-program.ts';
 import type { DeliveryLedger } from './delivery-ledger.ts';

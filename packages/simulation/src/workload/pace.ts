@@ -1,4 +1,4 @@
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { ClientPorts } from './client-ports.ts';
 
 /** Duration of a burst and the pause after it, ms. */

@@ -1,5 +1,5 @@
 import { createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { Program } from '../machines/program-host.ts';
 import type { ClientPorts } from './client-ports.ts';
 import { clientPortsOf } from './client-process.ts';

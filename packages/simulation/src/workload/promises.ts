@@ -1,5 +1,4 @@
-import type { OpenOperation, Operation } from '@ledgermq/checker';
-import type { Period } from '@ledgermq/checker/internal';
+import type { OpenOperation, Operation, Period } from '@ledgermq/checker';
 import { DeferredHistory } from '../record/deferred-history.ts';
 import { NS_PER_MS } from '../record/history.ts';
 

@@ -1,6 +1,5 @@
-import type { RemotingCommand } from '@ledgermq/protocol';
+import { splitHostPort, type RemotingCommand } from '@ledgermq/protocol';
 import { CONNECTION_DEFAULTS, connect, type Connection, type NetPorts } from '@ledgermq/protocol/net';
-import { splitHostPort } from '@ledgermq/protocol/internal';
 
 const CONNECT_TIMEOUT_MS = 1_000;
 

@@ -1,6 +1,14 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { encodeAclInfo, encodeUserInfo, signCommand, userSubject } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import {
+  createRequest,
+  encodeAclInfo,
+  encodeUserInfo,
+  RequestCode,
+  ResponseCode,
+  signCommand,
+  userSubject,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { Program } from '../machines/program-host.ts';
 import type { ClientPorts } from './client-ports.ts';
 import { RawConnections } from './raw-connections.ts';

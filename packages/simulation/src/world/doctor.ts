@@ -1,4 +1,4 @@
-import { diagnose, gatherFacts, type Finding, type NodeCondition } from '@ledgermq/admin/internal';
+import { diagnose, gatherFacts, type Finding, type NodeCondition } from '@ledgermq/admin';
 import type { SimWorld } from './sim-world.ts';
 import type { Session } from './terminal.ts';
 

@@ -1,5 +1,4 @@
-import type { GroupReplica } from '@ledgermq/broker';
-import { ClusterFiles } from '@ledgermq/broker/internal';
+import { ClusterFiles, type GroupReplica } from '@ledgermq/broker';
 import type { ProgramHost } from '../machines/program-host.ts';
 import { Member } from './member.ts';
 

@@ -1,15 +1,16 @@
 import {
   Broker,
+  GroupThread,
+  lineageIn,
   parseConfig,
   RaftReplicaHost,
   type GroupReplica,
   type RaftReplicaHostPorts,
 } from '@ledgermq/broker';
-import { GroupThread, lineageIn } from '@ledgermq/broker/internal';
 import { Gateway } from '@ledgermq/gateway';
 import { Namesrv, namesrvDefaults } from '@ledgermq/namesrv';
 import { silentLogger } from '@ledgermq/platform';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { splitHostPort } from '@ledgermq/protocol';
 import { TurnFlush } from '@ledgermq/protocol/net';
 import type { Message, Transport } from '@ledgermq/raft';
 import { DiskKvStore } from '../machines/disk-kv-store.ts';

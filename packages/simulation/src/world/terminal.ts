@@ -1,4 +1,4 @@
-import { AdminPorts } from '@ledgermq/admin/internal';
+import { AdminPorts } from '@ledgermq/admin';
 import { Administration, Cluster } from '@ledgermq/client/internal';
 import type { ClientPorts } from '@ledgermq/client/ports';
 import type { Life, ProgramHost } from '../machines/program-host.ts';

@@ -1,7 +1,7 @@
-import type { Period } from '@ledgermq/checker/internal';
+import type { Period } from '@ledgermq/checker';
 import { RemotingConnectException, type DefaultMQProducer, type SubscribeOptions } from '@ledgermq/client';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import type { Program, ProgramHost } from '../machines/program-host.ts';
 import type { ClientPorts } from '../workload/client-ports.ts';
 import { clientPortsOf } from '../workload/client-process.ts';

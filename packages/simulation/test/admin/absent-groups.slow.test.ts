@@ -10,10 +10,10 @@ import {
   resetGroup,
   updateGroup,
   updateTopic,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { MessageQueueSelector } from '@ledgermq/client';
 import { createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { RequestCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';

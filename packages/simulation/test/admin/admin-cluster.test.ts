@@ -1,4 +1,4 @@
-import { changeCluster } from '@ledgermq/admin/internal';
+import { changeCluster } from '@ledgermq/admin';
 import { createProducer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { execute, resendLetters } from '@ledgermq/admin/internal';
+import { execute, resendLetters } from '@ledgermq/admin';
 import test from 'ava';
 import { Workshop } from './stopped-workers.ts';
 

@@ -1,4 +1,4 @@
-import { execute, type Observer, type Task } from '@ledgermq/admin/internal';
+import { execute, type Observer, type Task } from '@ledgermq/admin';
 import {
   backupChange,
   checkBackup,
@@ -8,7 +8,7 @@ import {
   type BackupWish,
   type RestoreTask,
   type RestoreWish,
-} from '@ledgermq/admin/internal/backup';
+} from '@ledgermq/admin/backup';
 import { parseConfig } from '@ledgermq/broker';
 import { createProducer } from '@ledgermq/client/ports';
 import { plainTopic } from '@ledgermq/protocol';

@@ -1,5 +1,5 @@
-import { changeCluster, IncompleteError } from '@ledgermq/admin/internal';
-import { BACKUP_HOLD_MS } from '@ledgermq/broker/internal';
+import { changeCluster, IncompleteError } from '@ledgermq/admin';
+import { BACKUP_HOLD_MS } from '@ledgermq/broker';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 import { BACKUP, BackupSite } from './backup-site.ts';

@@ -1,4 +1,4 @@
-import { diagnose, dropFilter, execute, gatherFacts } from '@ledgermq/admin/internal';
+import { diagnose, dropFilter, execute, gatherFacts } from '@ledgermq/admin';
 import type { Worker } from '@ledgermq/client';
 import { plainTopic } from '@ledgermq/protocol';
 import test from 'ava';

@@ -1,4 +1,4 @@
-import type { Finding } from '@ledgermq/admin/internal';
+import type { Finding } from '@ledgermq/admin';
 import { brokerState } from '@ledgermq/client/internal';
 import test from 'ava';
 import { doctorFindings } from '../../src/world/doctor.ts';

@@ -1,5 +1,5 @@
-import { deleteGroup, dropTopic, execute, groupActivity, resetGroup } from '@ledgermq/admin/internal';
-import { missedInQueues } from '@ledgermq/protocol/internal';
+import { deleteGroup, dropTopic, execute, groupActivity, resetGroup } from '@ledgermq/admin';
+import { missedInQueues } from '@ledgermq/protocol';
 import test from 'ava';
 import { outOfOrder } from '../consumers/keyed-traffic.ts';
 import { add, retire } from './scaling.ts';

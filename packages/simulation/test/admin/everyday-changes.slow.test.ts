@@ -17,7 +17,7 @@ import {
   updateTopic,
   updateUser,
   type Change,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { Gaps, type Administration } from '@ledgermq/client/internal';
 import { createProducer } from '@ledgermq/client/ports';
 import {

@@ -1,7 +1,7 @@
-import { addBrokerGroup, execute } from '@ledgermq/admin/internal';
+import { addBrokerGroup, execute } from '@ledgermq/admin';
 import { MQBrokerException, type MQError, type WorkerHandler } from '@ledgermq/client';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { plainTopic, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { Instance } from '../../src/jobs/instance.ts';

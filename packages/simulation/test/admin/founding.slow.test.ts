@@ -5,7 +5,7 @@ import {
   promoteChange,
   recoverChange,
   replaceNode,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import type { BrokerStatus } from '@ledgermq/broker';
 import { createProducer } from '@ledgermq/client/ports';
 import test from 'ava';

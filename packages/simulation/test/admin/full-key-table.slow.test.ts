@@ -1,4 +1,4 @@
-import { diagnose, gatherFacts } from '@ledgermq/admin/internal';
+import { diagnose, gatherFacts } from '@ledgermq/admin';
 import test from 'ava';
 import { HOUR_MS, Shop } from './grown-topic.ts';
 

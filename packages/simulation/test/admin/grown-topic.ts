@@ -1,9 +1,9 @@
-import { execute, updateTopic } from '@ledgermq/admin/internal';
+import { execute, updateTopic } from '@ledgermq/admin';
 import type { DefaultMQAdmin, DefaultMQProducer, Worker, WorkerOptions } from '@ledgermq/client';
 import { brokersOf } from '@ledgermq/client/internal';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { leavesFor } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { leavesFor } from '@ledgermq/protocol';
 import type { Settings } from '../../src/world/layout.ts';
 import type { Session } from '../../src/world/terminal.ts';
 import { AdminCluster } from './admin-cluster.ts';

@@ -1,9 +1,8 @@
-import { deleteLetters, execute, updateTopic } from '@ledgermq/admin/internal';
+import { deleteLetters, execute, updateTopic } from '@ledgermq/admin';
 import { UnrecoverableError, type SendResult } from '@ledgermq/client';
 import { brokerGroupFor, brokersOf } from '@ledgermq/client/internal';
 import { createPushConsumer } from '@ledgermq/client/ports';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { decodeNodeReport } from '@ledgermq/protocol/internal';
+import { decodeNodeReport, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { sendRequest } from '../../src/workload/raw-requests.ts';
 import { outOfOrder } from '../consumers/keyed-traffic.ts';

@@ -1,4 +1,4 @@
-import { checkAvailability, overviewOf, transferMaster } from '@ledgermq/admin/internal';
+import { checkAvailability, overviewOf, transferMaster } from '@ledgermq/admin';
 import { brokerState } from '@ledgermq/client/internal';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';

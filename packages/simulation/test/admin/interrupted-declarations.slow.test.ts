@@ -1,6 +1,6 @@
-import { changeCluster } from '@ledgermq/admin/internal';
+import { changeCluster } from '@ledgermq/admin';
 import { createAdmin } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { plainTopic } from '@ledgermq/protocol';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';

@@ -1,4 +1,4 @@
-import { addNodes, execute } from '@ledgermq/admin/internal';
+import { addNodes, execute } from '@ledgermq/admin';
 import test from 'ava';
 import type { Session } from '../../src/world/terminal.ts';
 import { AdminCluster } from './admin-cluster.ts';

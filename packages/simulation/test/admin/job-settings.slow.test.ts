@@ -17,7 +17,7 @@ import {
   type Change,
   type GroupUpdate,
   type TopicSettings,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { brokersOf, brokerGroupFor, Gaps, type Administration } from '@ledgermq/client/internal';
 import { createProducer } from '@ledgermq/client/ports';
 import { RequestCode } from '@ledgermq/protocol';

@@ -1,6 +1,6 @@
-import { addBrokerGroup, cancelRetirement, execute, updateTopic } from '@ledgermq/admin/internal';
+import { addBrokerGroup, cancelRetirement, execute, updateTopic } from '@ledgermq/admin';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import test from 'ava';
 import { outOfOrder } from '../consumers/keyed-traffic.ts';
 import { AdminCluster } from './admin-cluster.ts';

@@ -12,10 +12,10 @@ import {
   topicLock,
   type Lock,
   type Task,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { TASK_LOCK_MS } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { TASK_LOCK_MS } from '@ledgermq/protocol';
 import test from 'ava';
 import type { Session } from '../../src/world/terminal.ts';
 import { AdminCluster } from './admin-cluster.ts';

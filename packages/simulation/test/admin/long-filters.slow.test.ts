@@ -1,4 +1,4 @@
-import { TAG_EXPRESSION_LENGTH_MAX } from '@ledgermq/protocol/internal';
+import { TAG_EXPRESSION_LENGTH_MAX } from '@ledgermq/protocol';
 import test from 'ava';
 import { add } from './scaling.ts';
 import { Workshop } from './stopped-workers.ts';

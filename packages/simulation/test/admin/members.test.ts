@@ -1,11 +1,4 @@
-import {
-  addNodes,
-  changeMembers,
-  changeMode,
-  execute,
-  type Change,
-  type NodeAccess,
-} from '@ledgermq/admin/internal';
+import { addNodes, changeMembers, changeMode, execute, type Change, type NodeAccess } from '@ledgermq/admin';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 

@@ -1,7 +1,6 @@
-import { execute, groupActivity, resetGroup } from '@ledgermq/admin/internal';
+import { execute, groupActivity, resetGroup } from '@ledgermq/admin';
 import { createLitePullConsumer, createPushConsumer } from '@ledgermq/client/ports';
-import { RequestCode } from '@ledgermq/protocol';
-import { missedInQueues } from '@ledgermq/protocol/internal';
+import { missedInQueues, RequestCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { doctorWarnings } from '../../src/world/doctor.ts';
 import { AdminCluster, type AdminClusterOptions } from './admin-cluster.ts';

@@ -1,4 +1,4 @@
-import { settingsInForce } from '@ledgermq/admin/internal';
+import { settingsInForce } from '@ledgermq/admin';
 import {
   createProducer,
   createPushConsumer,

@@ -1,10 +1,17 @@
-import { execute, updateTopic } from '@ledgermq/admin/internal';
+import { execute, updateTopic } from '@ledgermq/admin';
 import { allocateQueuesAveragely, type DefaultMQAdmin, type EnsureTopicOptions } from '@ledgermq/client';
 import { Administration, brokerGroupFor, brokersOf, Cluster } from '@ledgermq/client/internal';
 import { createAdmin, createPushConsumer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { plainTopic, RequestCode, type MessageQueue } from '@ledgermq/protocol';
-import { reserveTimeMs, SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_MOVING } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import {
+  plainTopic,
+  RequestCode,
+  reserveTimeMs,
+  SCHEDULE_CHANGE,
+  SCHEDULE_MOVE,
+  SCHEDULE_MOVING,
+  type MessageQueue,
+} from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { ADMINISTRATOR } from '../../src/workload/user-client.ts';
 import { doctorWarnings } from '../../src/world/doctor.ts';

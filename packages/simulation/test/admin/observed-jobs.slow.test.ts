@@ -1,9 +1,8 @@
-import { diagnose, gatherFacts, recentChanges } from '@ledgermq/admin/internal';
+import { diagnose, gatherFacts, recentChanges } from '@ledgermq/admin';
 import { Gaps } from '@ledgermq/client/internal';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { encodeProperties, RequestCode } from '@ledgermq/protocol';
-import { encodeStepHeader, encodeSteps } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { encodeProperties, encodeStepHeader, encodeSteps, RequestCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 

@@ -1,6 +1,6 @@
 import type { WorkerHandler } from '@ledgermq/client';
 import { createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import test from 'ava';
 import { Instance } from '../../src/jobs/instance.ts';
 import { Shop } from './grown-topic.ts';

@@ -1,11 +1,10 @@
-import { execute, IncompleteError, purgeTopic, recentChanges } from '@ledgermq/admin/internal';
+import { execute, IncompleteError, purgeTopic, recentChanges } from '@ledgermq/admin';
 import {
   createLitePullConsumer,
   createPushConsumer,
   createTransactionProducer,
 } from '@ledgermq/client/ports';
-import { RequestCode } from '@ledgermq/protocol';
-import { PURGE_HEADER } from '@ledgermq/protocol/internal';
+import { PURGE_HEADER, RequestCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { doctorWarnings } from '../../src/world/doctor.ts';
 import { AdminCluster, type AdminClusterOptions } from './admin-cluster.ts';

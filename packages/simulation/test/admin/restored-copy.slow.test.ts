@@ -1,6 +1,5 @@
-import { addUser, brokersLock, changeCluster, deleteUser, execute } from '@ledgermq/admin/internal';
-import { parseConfig } from '@ledgermq/broker';
-import { BackupDirectory, planRestore, RestoreTarget } from '@ledgermq/broker/internal';
+import { addUser, brokersLock, changeCluster, deleteUser, execute } from '@ledgermq/admin';
+import { BackupDirectory, parseConfig, planRestore, RestoreTarget } from '@ledgermq/broker';
 import { createProducer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';

@@ -1,8 +1,7 @@
-import { cancelRetirement, execute, spreadTopics, type TopicChoice } from '@ledgermq/admin/internal';
+import { cancelRetirement, execute, spreadTopics, type TopicChoice } from '@ledgermq/admin';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { plainTopic } from '@ledgermq/protocol';
-import { limitsIn, shareOf } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { limitsIn, plainTopic, shareOf } from '@ledgermq/protocol';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 import { add, createOrders, retire } from './scaling.ts';

@@ -1,4 +1,4 @@
-import { cancelRetirement, changeRetention, execute, IncompleteError } from '@ledgermq/admin/internal';
+import { cancelRetirement, changeRetention, execute, IncompleteError } from '@ledgermq/admin';
 import { RequestCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';

@@ -1,10 +1,4 @@
-import {
-  addBrokerGroup,
-  execute,
-  retireBrokerGroup,
-  type RetireChoice,
-  type Task,
-} from '@ledgermq/admin/internal';
+import { addBrokerGroup, execute, retireBrokerGroup, type RetireChoice, type Task } from '@ledgermq/admin';
 import { plainTopic } from '@ledgermq/protocol';
 import type { Session } from '../../src/world/terminal.ts';
 

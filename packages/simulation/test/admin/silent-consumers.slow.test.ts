@@ -1,4 +1,4 @@
-import { execute, updateTopic } from '@ledgermq/admin/internal';
+import { execute, updateTopic } from '@ledgermq/admin';
 import { MessageSelector } from '@ledgermq/client';
 import { createPushConsumer } from '@ledgermq/client/ports';
 import test from 'ava';

@@ -1,5 +1,5 @@
 import { createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 import { createOrders } from './scaling.ts';

@@ -1,4 +1,4 @@
-import { deleteGroup, deleteTopic, dropTopic, execute } from '@ledgermq/admin/internal';
+import { deleteGroup, deleteTopic, dropTopic, execute } from '@ledgermq/admin';
 import { createPushConsumer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { add, retire } from './scaling.ts';

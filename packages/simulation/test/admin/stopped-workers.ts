@@ -1,4 +1,4 @@
-import type { Finding } from '@ledgermq/admin/internal';
+import type { Finding } from '@ledgermq/admin';
 import type { WorkerOptions } from '@ledgermq/client';
 import { doctorFindings } from '../../src/world/doctor.ts';
 import { adminTransportOf } from '../../src/machines/sim-http.ts';

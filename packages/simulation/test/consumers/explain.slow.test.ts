@@ -1,23 +1,32 @@
-import { electionsOf, groupActivity, recentChanges } from '@ledgermq/admin/internal';
+import { electionsOf, groupActivity, recentChanges } from '@ledgermq/admin';
 import test, { type ExecutionContext } from 'ava';
-import { MessageSelector, UnrecoverableError } from '@ledgermq/client';
-import type { DefaultMQAdmin, Explanation, MessageInit, MessageState, SendResult } from '@ledgermq/client';
+import {
+  MessageSelector,
+  UnrecoverableError,
+  type DefaultMQAdmin,
+  type Explanation,
+  type MessageInit,
+  type MessageState,
+  type SendResult,
+} from '@ledgermq/client';
 import {
   Administration,
-  Gaps,
   askReplicas,
   Cluster,
+  Gaps,
   resetTotals,
   resetWords,
+  type StoredMessage,
 } from '@ledgermq/client/internal';
-import type { StoredMessage } from '@ledgermq/client/internal';
 import {
   createAdmin,
   createLitePullConsumer,
   createProducer,
   createPushConsumer,
+  createSimpleConsumer,
+  createTransactionProducer,
+  createWorker,
 } from '@ledgermq/client/ports';
-import { createSimpleConsumer, createTransactionProducer, createWorker } from '@ledgermq/client/ports';
 import { decodeKvTable, decodeResetOffsetBody, RequestCode } from '@ledgermq/protocol';
 import { Applications, TOPIC, type Environment } from './applications.ts';
 import { GROUP, never } from './lease-programs.ts';

@@ -1,4 +1,4 @@
-import { execute, updateTopic } from '@ledgermq/admin/internal';
+import { execute, updateTopic } from '@ledgermq/admin';
 import { createProducer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { Applications, TOPIC } from './applications.ts';

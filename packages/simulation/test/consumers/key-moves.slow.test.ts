@@ -1,7 +1,6 @@
 import test from 'ava';
 import { createProducer, createWorker } from '@ledgermq/client/ports';
-import { RequestCode } from '@ledgermq/protocol';
-import { decodeNodeReport } from '@ledgermq/protocol/internal';
+import { decodeNodeReport, RequestCode } from '@ledgermq/protocol';
 import { Applications, TOPIC } from './applications.ts';
 import { consumers } from './consumer-programs.ts';
 import {

@@ -1,4 +1,4 @@
-import { keepKeyOrder, planQueueChange, type Step } from '@ledgermq/admin/internal';
+import { keepKeyOrder, planQueueChange, type Step } from '@ledgermq/admin';
 import { Administration, Cluster } from '@ledgermq/client/internal';
 import { createProducer } from '@ledgermq/client/ports';
 import { TOPIC, type Applications } from './applications.ts';

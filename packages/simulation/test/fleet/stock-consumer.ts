@@ -1,5 +1,7 @@
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import {
+  allocateQueuesAveragely,
+  CLIENT_PROTOCOL,
   createRequest,
   decodeCommand,
   decodeConsumerList,
@@ -9,6 +11,7 @@ import {
   RequestCode,
   ResponseCode,
   retryTopicOf,
+  splitHostPort,
   tagSubscription,
   type ConsumerData,
   type Frame,
@@ -16,7 +19,6 @@ import {
   type RemotingCommand,
   type TopicRouteData,
 } from '@ledgermq/protocol';
-import { allocateQueuesAveragely, CLIENT_PROTOCOL, splitHostPort } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 import type { Session } from '../../src/world/terminal.ts';
 

@@ -1,4 +1,4 @@
-import { addBrokerGroup, execute } from '@ledgermq/admin/internal';
+import { addBrokerGroup, execute } from '@ledgermq/admin';
 import { Administration, Cluster, Users } from '@ledgermq/client/internal';
 import { plainTopic } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';

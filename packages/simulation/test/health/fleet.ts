@@ -6,7 +6,7 @@ import {
   createSimpleConsumer,
   createWorker,
 } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import { plainTopic } from '@ledgermq/protocol';
 import { Terminal, type Session } from '../../src/world/terminal.ts';
 import { AdminCluster, type AdminClusterOptions } from '../admin/admin-cluster.ts';

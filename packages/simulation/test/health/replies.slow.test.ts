@@ -1,7 +1,7 @@
 import { tracingChannel } from 'node:diagnostics_channel';
 import type { MessageExt, Producer } from '@ledgermq/client';
 import { createProducer, createPushConsumer, createWorker } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform';
 import test from 'ava';
 import { Terminal } from '../../src/world/terminal.ts';
 import { Fleet, TOPIC } from './fleet.ts';

@@ -1,4 +1,4 @@
-import { addBrokerGroup, execute } from '@ledgermq/admin/internal';
+import { addBrokerGroup, execute } from '@ledgermq/admin';
 import type { ClientOptions } from '@ledgermq/client';
 import { createProducer } from '@ledgermq/client/ports';
 import { plainTopic } from '@ledgermq/protocol';

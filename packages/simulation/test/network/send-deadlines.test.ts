@@ -1,9 +1,8 @@
 import test from 'ava';
 import type { MQError } from '@ledgermq/client';
 import { createProducer } from '@ledgermq/client/ports';
-import { sleep } from '@ledgermq/platform/internal';
-import { ResponseCode } from '@ledgermq/protocol';
-import { KEYS_SWITCHING } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { KEYS_SWITCHING, ResponseCode } from '@ledgermq/protocol';
 import { clientPortsOf } from '../../src/workload/client-process.ts';
 import { PORT, SmallServers } from './small-servers.ts';
 

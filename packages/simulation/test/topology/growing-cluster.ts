@@ -1,6 +1,5 @@
 import { Broker, parseConfig, RaftReplicaHost, type GroupStatus } from '@ledgermq/broker';
-import { createRequest, RequestCode } from '@ledgermq/protocol';
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import { createRequest, RequestCode, type ClusterView } from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 import type { Life, Program } from '../../src/machines/program-host.ts';
 import { SimLoggers } from '../../src/machines/sim-logger.ts';

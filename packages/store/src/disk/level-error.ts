@@ -1,4 +1,4 @@
-import { systemErrorIn } from '@ledgermq/platform/internal';
+import { systemErrorIn } from '@ledgermq/platform';
 
 /**
  * Cause of a LevelDB failure:

@@ -1,6 +1,6 @@
 import { normalize } from 'node:path';
 import { basename, dirname, join } from 'node:path/posix';
-import { system } from '@ledgermq/platform/internal';
+import { system } from '@ledgermq/platform';
 import type { Disk, DiskFile, DiskLock, NameSize, OpenMode } from './disk.ts';
 import { StoreError } from './errors.ts';
 import { OverlayInode } from './overlay-inode.ts';

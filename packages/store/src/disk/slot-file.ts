@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import type { Disk, DiskFile } from './disk.ts';
 import { StoreError } from './errors.ts';
 import { type HeaderFormat, hasHeader } from './header-format.ts';

@@ -1,4 +1,4 @@
-import { nextTurn } from '@ledgermq/platform/internal';
+import { nextTurn } from '@ledgermq/platform';
 import { StoreError } from '../disk/errors.ts';
 import type { DerivedPart, PartChanges } from './derived-part.ts';
 import { listOf, type DerivedParts } from './derived-parts.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path/posix';
-import { nextTurn } from '@ledgermq/platform/internal';
+import { nextTurn } from '@ledgermq/platform';
 import { Checkpoint } from './checkpoint.ts';
 import type { DerivedStateConfig } from './derived-config.ts';
 import { fillFromSnapshot } from './derived-import.ts';

@@ -1,4 +1,4 @@
-import { nextTurn } from '@ledgermq/platform/internal';
+import { nextTurn } from '@ledgermq/platform';
 import type { Checkpoint, CheckpointRequest } from './checkpoint.ts';
 import { derivedStateDefaults } from './derived-config.ts';
 import type { DerivedStateConfig } from './derived-config.ts';

@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { mergedRanges, type OffsetRange } from '@ledgermq/protocol/internal';
+import { mergedRanges, type OffsetRange } from '@ledgermq/protocol';
 import type { CommandOf } from '../command.ts';
 import type { Incarnations } from '../incarnation.ts';
 import { machineLimits } from '../machine-limits.ts';

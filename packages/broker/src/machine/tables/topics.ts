@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ledgermq } from '#generated/command.js';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import type { DataVersion, TopicConfig } from '@ledgermq/protocol';
 import type { ConsumeQueueStore } from '@ledgermq/store';
 import { Arrivals } from './arrivals.ts';

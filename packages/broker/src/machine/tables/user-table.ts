@@ -1,4 +1,4 @@
-import { UserRecords, type UserRecord } from '@ledgermq/access/internal';
+import { UserRecords, type UserRecord } from '@ledgermq/access';
 import { ledgermq } from '#generated/command.js';
 import { changedIf, RowTable, type Commands, type DecodedRow, type Pausing } from '../table.ts';
 

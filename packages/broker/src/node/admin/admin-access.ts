@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { isLoopback } from '@ledgermq/protocol';
-import { hostOfHeader, isCrossSite, isFromThisMachine } from '@ledgermq/protocol/internal';
+import { hostOfHeader, isCrossSite, isFromThisMachine, isLoopback } from '@ledgermq/protocol';
 import { plainAddress } from '../../service/common/client-address.ts';
 
 /** The properties of a request that determine access. */

@@ -1,8 +1,16 @@
 import { Buffer } from 'node:buffer';
 import { timingSafeEqual } from 'node:crypto';
-import { Action, ANONYMOUS, Guard } from '@ledgermq/access/internal';
-import type { AuditLog, Denial, Refusals, Sender, UserDirectory } from '@ledgermq/access/internal';
-import { SigningKey, type Claim } from '@ledgermq/protocol/internal';
+import {
+  Action,
+  ANONYMOUS,
+  Guard,
+  type AuditLog,
+  type Denial,
+  type Refusals,
+  type Sender,
+  type UserDirectory,
+} from '@ledgermq/access';
+import { SigningKey, type Claim } from '@ledgermq/protocol';
 import type { BrokerConfig } from '../../config/config.ts';
 import { connectionAddress } from '../../service/common/client-address.ts';
 import type { AdminAccess, AdminRefusal, AdminRequest } from './admin-access.ts';

@@ -1,8 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { isToken, TOKEN_FORM } from '@ledgermq/settings';
-import { textOf } from '@ledgermq/settings/internal';
+import { isToken, textOf, TOKEN_FORM } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { BrokerError } from '../../errors.ts';
 

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { Readable } from 'node:stream';
-import type { AuditLog } from '@ledgermq/access/internal';
+import type { AuditLog } from '@ledgermq/access';
 import { addressesIn, Type } from '@ledgermq/settings';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { addressesOf } from '../../config/addresses.ts';

@@ -1,4 +1,4 @@
-import type { FollowerLag, NodeStatus, ReplicaStatus } from '@ledgermq/protocol/internal';
+import type { FollowerLag, NodeStatus, ReplicaStatus } from '@ledgermq/protocol';
 import type { GroupServerStatus } from '../../remoting/group-server.ts';
 import type { GroupView, ReplicaHealth } from '../../replica/hosted-replica.ts';
 import type { WorkProgress } from '../../replica/progress-watch.ts';

@@ -1,5 +1,5 @@
-import type { AuditLog } from '@ledgermq/access/internal';
-import { publicView } from '@ledgermq/protocol/internal';
+import type { AuditLog } from '@ledgermq/access';
+import { publicView } from '@ledgermq/protocol';
 import { Type, type SettingsOf } from '@ledgermq/settings';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { GroupChange } from '../../cluster/changes.ts';

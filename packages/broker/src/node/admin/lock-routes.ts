@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { TASK_LOCK_MS, type TaskLockAnswer } from '@ledgermq/protocol/internal';
+import { TASK_LOCK_MS, type TaskLockAnswer } from '@ledgermq/protocol';
 import { Type, type SettingsOf } from '@ledgermq/settings';
 import type { FastifyInstance } from 'fastify';
 import { withBody } from './request-body.ts';

@@ -1,4 +1,4 @@
-import { copyFaultOf, type CopyFault } from '@ledgermq/protocol/internal';
+import { copyFaultOf, type CopyFault } from '@ledgermq/protocol';
 import type { BrokerStatus, GroupStatus } from './broker-status.ts';
 
 const FAULT_TEXTS: Readonly<Record<CopyFault, (group: GroupStatus) => string>> = {

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import type { Logger as PinoLogger } from 'pino';
 import type { LogFields, Logger } from '@ledgermq/platform';
-import { adaptedLogger, standardLog } from '@ledgermq/platform/internal/program';
+import { adaptedLogger, standardLog } from '@ledgermq/platform/program';
 import type { BrokerConfig } from '../../config/config.ts';
 
 /** Creates loggers for the components of a process; each adds its name and fields to every line. */

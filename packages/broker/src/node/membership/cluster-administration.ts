@@ -1,4 +1,4 @@
-import type { ClusterView } from '@ledgermq/protocol/internal';
+import type { ClusterView } from '@ledgermq/protocol';
 import {
   changeGroup,
   createGroup,

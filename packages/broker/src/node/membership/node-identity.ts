@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readOwner, type Disk } from '@ledgermq/store';
-import { readContent } from '@ledgermq/store/internal';
-import { system } from '@ledgermq/platform/internal';
+import { readContent, readOwner, type Disk } from '@ledgermq/store';
+import { system } from '@ledgermq/platform';
 import { ClusterFiles } from '../../cluster/cluster-files.ts';
 import { BrokerError } from '../../errors.ts';
 import { fileOwner } from '../../replica/storage/file-owner.ts';

@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { getHeapStatistics } from 'node:v8';
-import { AuditLog, RecentChanges, RefusalLog, type CredentialKeys } from '@ledgermq/access/internal';
-import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
+import { AuditLog, RecentChanges, RefusalLog, type CredentialKeys } from '@ledgermq/access';
+import type { TlsMetric } from '@ledgermq/protocol/tls';
 import type { BirpcReturn } from 'birpc';
 import { credentialKeysOf } from '../../config/user-config.ts';
 import { MetricsPage } from '../../metrics/metrics-page.ts';

@@ -1,6 +1,6 @@
-import type { KeptChanges, UserRecord } from '@ledgermq/access/internal';
-import type { PagePart } from '@ledgermq/metrics/internal';
-import type { AuditedChange } from '@ledgermq/protocol/internal';
+import type { KeptChanges, UserRecord } from '@ledgermq/access';
+import type { PagePart } from '@ledgermq/metrics';
+import type { AuditedChange } from '@ledgermq/protocol';
 import type { Fact } from '../../cluster/fact.ts';
 import type { BrokerConfig } from '../../config/config.ts';
 import type { DiskFigures } from '../../metrics/measured-group.ts';

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { Clock } from '@ledgermq/platform';
-import type { AuditedChange } from '@ledgermq/protocol/internal';
+import type { AuditedChange } from '@ledgermq/protocol';
 import type { BirpcReturn } from 'birpc';
 import type { ClusterState } from '../../cluster/cluster-state.ts';
 import { BrokerError } from '../../errors.ts';

@@ -1,6 +1,5 @@
-import type { PagePart } from '@ledgermq/metrics/internal';
-import type { Clock } from '@ledgermq/platform';
-import { within } from '@ledgermq/platform/internal';
+import type { PagePart } from '@ledgermq/metrics';
+import { within, type Clock } from '@ledgermq/platform';
 import { SharedRounds, STUCK_MS } from './shared-rounds.ts';
 import type { ThreadReport } from './thread-calls.ts';
 

@@ -1,9 +1,4 @@
-import {
-  UserStore,
-  type CredentialKeys,
-  type UserDirectory,
-  type UserRecord,
-} from '@ledgermq/access/internal';
+import { UserStore, type CredentialKeys, type UserDirectory, type UserRecord } from '@ledgermq/access';
 import type { Random } from '@ledgermq/platform';
 import type { BirpcReturn } from 'birpc';
 import type { GroupUsers } from '../../service/users/node-users.ts';

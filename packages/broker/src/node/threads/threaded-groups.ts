@@ -1,7 +1,7 @@
-import type { RecentChanges } from '@ledgermq/access/internal';
-import type { PagePart } from '@ledgermq/metrics/internal';
+import type { RecentChanges } from '@ledgermq/access';
+import type { PagePart } from '@ledgermq/metrics';
 import type { Clock, Logger } from '@ledgermq/platform';
-import type { AuditedChange } from '@ledgermq/protocol/internal';
+import type { AuditedChange } from '@ledgermq/protocol';
 import type { NodeCluster } from '../../cluster/node-cluster.ts';
 import { shareOfReplica } from '../../config/replica-room.ts';
 import type { DiskFigures } from '../../metrics/measured-group.ts';

@@ -1,4 +1,4 @@
-import type { RecordFeed, UserRecord, UserStore } from '@ledgermq/access/internal';
+import type { RecordFeed, UserRecord, UserStore } from '@ledgermq/access';
 
 /** Sends every change of a user store to another thread, which merges it. */
 export class UserFeed {

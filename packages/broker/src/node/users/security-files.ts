@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@ledgermq/platform';
-import type { CertificateState } from '@ledgermq/protocol/internal';
+import type { CertificateState } from '@ledgermq/protocol';
 import {
   MUTUAL_TLS,
   networkWith,
@@ -7,9 +7,9 @@ import {
   ServerTls,
   tlsMetrics,
   type TlsMetric,
-} from '@ledgermq/protocol/internal/tls';
+} from '@ledgermq/protocol/tls';
 import { nodeNet, type NetPorts, type Network } from '@ledgermq/protocol/net';
-import { readSecretFile, TlsFiles } from '@ledgermq/settings/internal';
+import { readSecretFile, TlsFiles } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { secretOf } from '../../config/trust-config.ts';
 import { BrokerError } from '../../errors.ts';

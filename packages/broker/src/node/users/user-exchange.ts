@@ -1,5 +1,4 @@
-import { proveClusterSecret } from '@ledgermq/protocol';
-import { ACTIVE_GROUPS, encodeActiveGroups, RESTORE_ID } from '@ledgermq/protocol/internal';
+import { ACTIVE_GROUPS, encodeActiveGroups, proveClusterSecret, RESTORE_ID } from '@ledgermq/protocol';
 import { addressesIn } from '@ledgermq/settings';
 import { secretOf } from '../../config/trust-config.ts';
 import { UserExchange } from '../../remoting/registration/user-exchange.ts';

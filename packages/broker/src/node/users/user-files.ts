@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { checkSecret, checkUserName, CredentialKeys, type InitialUser } from '@ledgermq/access/internal';
-import { readCredentialsFile, readSecretFile, readTextFile } from '@ledgermq/settings/internal';
+import { checkSecret, checkUserName, CredentialKeys, type InitialUser } from '@ledgermq/access';
+import { readCredentialsFile, readSecretFile, readTextFile } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { readPlainAcl } from '../../config/plain-acl.ts';
 import { BrokerError } from '../../errors.ts';

@@ -2,8 +2,15 @@ import { basename, join, resolve } from 'node:path';
 import { silentLogger } from '@ledgermq/platform';
 import { readRecord, SystemTopic, type MessageRecord } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, EntryKind, type Entry, type LogPosition } from '@ledgermq/raft';
-import { NodeDisk, nodeLevel, noPosition, OverlayDisk, SnapshotFiles } from '@ledgermq/store';
-import { LogSalvage, requireKnownFormats } from '@ledgermq/store/internal';
+import {
+  LogSalvage,
+  NodeDisk,
+  nodeLevel,
+  noPosition,
+  OverlayDisk,
+  requireKnownFormats,
+  SnapshotFiles,
+} from '@ledgermq/store';
 import { decodeCommandBatch } from '../../machine/command.ts';
 import { locateBody, partsOfRecord, recordSizeAt } from '../../machine/entry-body.ts';
 import { destinationOf, stillExists } from '../../machine/incarnation.ts';

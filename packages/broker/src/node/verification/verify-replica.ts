@@ -1,15 +1,17 @@
 import { join } from 'node:path/posix';
 import type { Clock, Logger } from '@ledgermq/platform';
 import {
-  OverlayDisk,
-  Quarantine,
-  SnapshotFiles,
-  StoreError,
   openDerivedState,
   openMemberFiles,
-  segmentLogDefaults,
+  OverlayDisk,
+  Quarantine,
+  readContent,
   readKeyFileSize,
   readOwner,
+  requireKnownFormats,
+  segmentLogDefaults,
+  SnapshotFiles,
+  StoreError,
   type DerivedState,
   type DerivedStateConfig,
   type DerivedStatePorts,
@@ -18,7 +20,6 @@ import {
   type SegmentLog,
   type StateLevel,
 } from '@ledgermq/store';
-import { readContent, requireKnownFormats } from '@ledgermq/store/internal';
 import { replicaFolder } from '../../replica/storage/replica-folder.ts';
 import { derivedSettings } from '../../replica/storage/replica-state.ts';
 import { compareStates } from './compare-states.ts';

@@ -12,11 +12,21 @@ import {
   type Scope,
   type Sender,
   type UserDirectory,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import type { Clock } from '@ledgermq/platform';
-import type { ClusterProofs, PullHeader, RemotingCommand, SendHeader } from '@ledgermq/protocol';
-import { claimOf, grpcClaimOf, namedResources, scannedClaimOf } from '@ledgermq/protocol/internal';
-import type { BrokerRequest, NamedResources, Need } from '@ledgermq/protocol/internal';
+import {
+  claimOf,
+  grpcClaimOf,
+  namedResources,
+  scannedClaimOf,
+  type BrokerRequest,
+  type ClusterProofs,
+  type NamedResources,
+  type Need,
+  type PullHeader,
+  type RemotingCommand,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import type { BrokerConfig } from '../../config/config.ts';
 import { BrokerError } from '../../errors.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

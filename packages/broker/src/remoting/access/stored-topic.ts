@@ -1,4 +1,4 @@
-import { HOLDING_TOPICS } from '@ledgermq/access/internal';
+import { HOLDING_TOPICS } from '@ledgermq/access';
 import {
   decodeProperties,
   MessageProperty,
@@ -7,9 +7,9 @@ import {
   readOptionalText,
   readRecord,
   readText,
+  type ExtFields,
+  type Need,
 } from '@ledgermq/protocol';
-import type { ExtFields } from '@ledgermq/protocol';
-import type { Need } from '@ledgermq/protocol/internal';
 import { fateOf } from '../../machine/tables/transaction-fate.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { Caller } from '../../service/common/caller.ts';

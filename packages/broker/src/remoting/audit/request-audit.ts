@@ -6,10 +6,9 @@ import {
   type AuditLog,
   type Change,
   type Effect,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import type { Clock } from '@ledgermq/platform';
-import { RequestCode, type RemotingCommand } from '@ledgermq/protocol';
-import { BROKER_REQUESTS, type BrokerRequest } from '@ledgermq/protocol/internal';
+import { BROKER_REQUESTS, RequestCode, type BrokerRequest, type RemotingCommand } from '@ledgermq/protocol';
 import { clientAddressOf, connectionAddress } from '../../service/common/client-address.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { isByOperator, subjectsOf, type SubjectSources } from './subjects.ts';

@@ -5,24 +5,22 @@ import {
   type State,
   type Subject,
   type UserDirectory,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import {
+  BY_OPERATOR,
+  decodeAclInfo,
   decodeEndTransactionHeader,
   DLQ_TOPIC_PREFIX,
+  namedResources,
   parseOffsetMsgId,
   readInt,
   readOffset,
   readText,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
-  BY_OPERATOR,
-  decodeAclInfo,
-  namedResources,
   RESENT_LETTERS,
   type BrokerRequest,
   type BrokerRequestName,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { changeableSettings } from '@ledgermq/settings';
 import { scheduleBytes } from '../../machine/tables/schedules.ts';
 import { fateOf } from '../../machine/tables/transaction-fate.ts';

@@ -1,4 +1,4 @@
-import { LinkedQueue } from '@ledgermq/platform/internal';
+import { LinkedQueue } from '@ledgermq/platform';
 
 export interface Weighted {
   /** In bytes. */

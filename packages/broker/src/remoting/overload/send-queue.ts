@@ -1,5 +1,5 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { HELD_BACK_FLAG, SEND_WAIT_ADVICE, SEND_WAIT_MS } from '@ledgermq/protocol/internal';
+import { HELD_BACK_FLAG, SEND_WAIT_ADVICE, SEND_WAIT_MS } from '@ledgermq/protocol';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { ClientConnection } from '../../service/common/caller.ts';
 import { finalRefusal, refused, type Refusal } from '../../service/common/refusal.ts';

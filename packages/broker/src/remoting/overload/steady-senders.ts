@@ -1,4 +1,4 @@
-import { LONG_WAIT_BYTES_MAX, SendPace } from '@ledgermq/protocol/internal';
+import { LONG_WAIT_BYTES_MAX, SendPace } from '@ledgermq/protocol';
 
 /** A sender is remembered for this long after its last waiting send, because all its sends may be refused at once. */
 const REMEMBERED_MS = 1_000;

@@ -1,4 +1,4 @@
-import type { BrokerRequestName } from '@ledgermq/protocol/internal';
+import type { BrokerRequestName } from '@ledgermq/protocol';
 import { brokerProcessors } from './broker.ts';
 import { clientConfigurationProcessors } from './client-configuration.ts';
 import { clientProcessors } from './clients.ts';

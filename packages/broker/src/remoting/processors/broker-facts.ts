@@ -1,12 +1,13 @@
-import { isAnyAddress, MASTER_ID } from '@ledgermq/protocol';
 import {
+  isAnyAddress,
   joinHostPort,
   LEADERS_FACT,
+  MASTER_ID,
   OPERATIONS_FACT,
   SYNCS_FACT,
   type GroupMode,
   type LongOperation,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';

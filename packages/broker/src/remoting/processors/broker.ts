@@ -1,13 +1,13 @@
 import { Buffer } from 'node:buffer';
 import {
+  BRIEF,
   decodeSettingChanges,
   encodeDataVersion,
   encodeHaStatus,
   encodeKvTable,
   encodePropertiesText,
+  type HaStatus,
 } from '@ledgermq/protocol';
-import type { HaStatus } from '@ledgermq/protocol';
-import { BRIEF } from '@ledgermq/protocol/internal';
 import { changeSettings } from '../../service/change-settings.ts';
 import { DONE } from '../../service/common/refusal.ts';
 import { answering } from '../request/reply.ts';

@@ -1,12 +1,15 @@
-import { defaultSubscriptionGroup, readText, SystemTopic, TopicPerm } from '@ledgermq/protocol';
 import {
+  addedLevels,
+  defaultSubscriptionGroup,
   encodeDeliveryPolicy,
   encodeTopicQueues,
-  type TopicQueues,
-  addedLevels,
   PLACEMENT,
+  readText,
+  SystemTopic,
+  TopicPerm,
   WAS_NOWHERE,
-} from '@ledgermq/protocol/internal';
+  type TopicQueues,
+} from '@ledgermq/protocol';
 import { DelayLevels } from '../../service/delay/delay-levels.ts';
 import { FIRST_RETRY_LEVEL } from '../../service/send/send-back.ts';
 import { writableQueues } from '../../service/keys/key-answer.ts';

@@ -3,11 +3,12 @@ import {
   CLIENT_ID,
   createRequest,
   decodeCheckTransactionHeader,
+  encodeClusterView,
+  publicView,
   readText,
   ResponseCode,
   type ClusterProofs,
 } from '@ledgermq/protocol';
-import { encodeClusterView, publicView } from '@ledgermq/protocol/internal';
 import { DONE, failed } from '../../service/common/refusal.ts';
 import { REQUESTER_TIMEOUT_MS } from '../../service/send/replies.ts';
 import { groupsOf, PRODUCER_GROUP } from '../../service/transaction/producer-checks.ts';

@@ -1,14 +1,16 @@
 import { Buffer } from 'node:buffer';
 import type { Random } from '@ledgermq/platform';
-import { defaultSubscriptionGroup, sameDataVersion } from '@ledgermq/protocol';
-import type { DataVersion, SubscriptionGroupConfig } from '@ledgermq/protocol';
 import {
+  defaultSubscriptionGroup,
   GROUP_TABLE,
   joinTable,
+  sameDataVersion,
   subscriptionGroupToJson,
+  type DataVersion,
   type PagedTable,
   type PageRequest,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { refused } from '../../service/common/refusal.ts';
 import type { Reply } from '../request/reply.ts';
 

@@ -1,13 +1,20 @@
-import { decodeConsumeStatsHeader, isLoopback, readOffset, readOptionalBoolean } from '@ledgermq/protocol';
-import { encodeDiagnostics, type GroupQueues, type OpenTransactions } from '@ledgermq/protocol/internal';
-import { encodeGroupSummaries, type GroupSummaryPage } from '@ledgermq/protocol/internal';
-import { DETAILS_FIELD, type GroupDetails } from '@ledgermq/protocol/internal';
 import {
+  decodeConsumeStatsHeader,
   decodeResetTargets,
+  DETAILS_FIELD,
+  encodeDiagnostics,
+  encodeGroupSummaries,
   encodeLeaseResets,
+  isLoopback,
+  readOffset,
+  readOptionalBoolean,
+  type GroupDetails,
+  type GroupQueues,
+  type GroupSummaryPage,
   type LeaseReset,
+  type OpenTransactions,
   type ResetTarget,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 import { sharedSettings } from '../../config/shared-settings.ts';
 import { isExposed } from '../../config/trust-config.ts';

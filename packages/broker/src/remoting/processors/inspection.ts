@@ -1,6 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { readOffset, readOptionalText, readText } from '@ledgermq/protocol';
-import type { JourneyQuery, NodeChanges, TimerList } from '@ledgermq/protocol/internal';
+import {
+  readOffset,
+  readOptionalText,
+  readText,
+  type JourneyQuery,
+  type NodeChanges,
+  type TimerList,
+} from '@ledgermq/protocol';
 import { perform, type Operation } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { journeyOf, type JourneyFound } from '../../service/journey/journey.ts';

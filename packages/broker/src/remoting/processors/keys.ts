@@ -1,5 +1,4 @@
-import { readOptionalInt, readText } from '@ledgermq/protocol';
-import { KEY_GUARD_STATUS, KEY_PARTNERS, KEY_QUESTION } from '@ledgermq/protocol/internal';
+import { KEY_GUARD_STATUS, KEY_PARTNERS, KEY_QUESTION, readOptionalInt, readText } from '@ledgermq/protocol';
 import { laggingGroups } from '../../service/sessions/lagging-groups.ts';
 import { limitsOfTopic } from '../../service/retirement/limit-parts.ts';
 import { encodeKeyAnswer } from '../key-answers.ts';

@@ -1,23 +1,24 @@
 import { Buffer } from 'node:buffer';
-import { readOptionalBoolean, readText } from '@ledgermq/protocol';
 import {
   decodeReceiveHeader,
   decodeSettleHeader,
   decodeSettlements,
-  encodeReceiveResult,
-  encodeSettleResults,
-  RECEIVED_LEASE_BYTES,
-  writeReceivedLease,
-  type Settlement,
   decodeStepHeader,
   decodeSteps,
+  encodeReceiveResult,
+  encodeSettleResults,
   encodeStepResults,
-  type Lease,
   IF_RECEIVING,
   IN_RETRY_TOPIC,
+  readOptionalBoolean,
+  readText,
+  RECEIVED_LEASE_BYTES,
   STANDBY_NOTED,
   WITH_GRACE,
-} from '@ledgermq/protocol/internal';
+  writeReceivedLease,
+  type Lease,
+  type Settlement,
+} from '@ledgermq/protocol';
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import type { LeaseAction, Settled, LeaseHandle } from '../../service/leases/lease-requests.ts';

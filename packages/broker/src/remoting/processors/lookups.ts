@@ -1,6 +1,11 @@
-import { runAtOnce } from '@ledgermq/platform/internal';
-import { readOffset, readText } from '@ledgermq/protocol';
-import type { EntryOfReplica, EntryPlace, FoundClients } from '@ledgermq/protocol/internal';
+import { runAtOnce } from '@ledgermq/platform';
+import {
+  readOffset,
+  readText,
+  type EntryOfReplica,
+  type EntryPlace,
+  type FoundClients,
+} from '@ledgermq/protocol';
 import { Buffer } from 'node:buffer';
 import { findClients } from '../../service/clients/find-clients.ts';
 import { perform, type Operation } from '../../service/common/operation.ts';

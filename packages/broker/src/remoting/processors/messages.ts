@@ -14,9 +14,10 @@ import {
   readOptionalText,
   readText,
   ResponseCode,
+  sendResponseFields,
+  type ExtFields,
+  type RecallHandle,
 } from '@ledgermq/protocol';
-import type { ExtFields, RecallHandle } from '@ledgermq/protocol';
-import { sendResponseFields } from '@ledgermq/protocol/internal';
 import { passReplyOn } from '../../service/send/replies.ts';
 import { answering } from '../request/reply.ts';
 import type { SentBack, StoredAgain } from '../../service/send/send-back.ts';

@@ -1,17 +1,20 @@
-import { type TurnClock } from '@ledgermq/platform/internal';
+import { type TurnClock } from '@ledgermq/platform';
 import { Buffer } from 'node:buffer';
 import {
   decodeQueryConsumerOffsetHeader,
+  decodeRanges,
   decodeResetOffsetHeader,
   decodeUpdateConsumerOffsetHeader,
   encodeOffsetHeader,
+  encodeRanges,
   encodeResetOffsetBody,
+  GROUP_STARTED_AT,
   readOptionalText,
   readText,
   ResponseCode,
+  type ExtFields,
+  type QueueNumber,
 } from '@ledgermq/protocol';
-import { decodeRanges, encodeRanges, GROUP_STARTED_AT } from '@ledgermq/protocol/internal';
-import type { ExtFields, QueueNumber } from '@ledgermq/protocol';
 import type { ConsumerOffsetsPort, GroupPort } from '../../replica/group-port.ts';
 import { announceReset } from '../../service/clients/consumer-calls.ts';
 import { lowestOffsets } from '../../service/offsets/queue-statistics.ts';

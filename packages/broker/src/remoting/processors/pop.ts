@@ -1,4 +1,3 @@
-import { ExpressionType, readLong, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import {
   addReconsumeTimes,
   decodeAckHeader,
@@ -9,11 +8,15 @@ import {
   encodePopResponseHeader,
   encodePopTimes,
   encodeRequestModes,
+  ExpressionType,
   poppedTopics,
+  readLong,
+  ResponseCode,
   type PollHeader,
   type PoppedMessages,
+  type RemotingCommand,
   type RequestModeChange,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import type { LeaseAction, LeasedMessage, Settled, Watched } from '../../service/leases/lease-requests.ts';

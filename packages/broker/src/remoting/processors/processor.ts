@@ -1,7 +1,12 @@
-import type { RecentChanges } from '@ledgermq/access/internal';
+import type { RecentChanges } from '@ledgermq/access';
 import type { Clock } from '@ledgermq/platform';
-import type { ClusterProofs, RemotingCommand } from '@ledgermq/protocol';
-import type { BrokerRequestName, CertificateState, ClusterView } from '@ledgermq/protocol/internal';
+import type {
+  BrokerRequestName,
+  CertificateState,
+  ClusterProofs,
+  ClusterView,
+  RemotingCommand,
+} from '@ledgermq/protocol';
 import type { BrokerConfig } from '../../config/config.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { GroupService } from '../../service/group-service.ts';

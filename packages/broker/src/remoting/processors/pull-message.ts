@@ -1,11 +1,14 @@
-import { ExpressionType, PullSysFlag, ResponseCode, encodePullResponseHeader } from '@ledgermq/protocol';
-import type { PullHeader } from '@ledgermq/protocol';
 import {
+  encodePullResponseHeader,
   encodeRanges,
+  ExpressionType,
   PULL_BY_KEY,
   pullResponseTemplate,
+  PullSysFlag,
+  ResponseCode,
+  type PullHeader,
   type PullOffsets,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { PullOperation } from '../../service/pull/pull-operation.ts';
 import type { NothingReason, PullRequest, PullResult } from '../../service/pull/pull-request.ts';
 import type { SlaveReads } from '../../service/pull/slave-reads.ts';

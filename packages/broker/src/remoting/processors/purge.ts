@@ -1,5 +1,4 @@
-import { readText } from '@ledgermq/protocol';
-import { PURGE_HEADER, PURGE_STATUS } from '@ledgermq/protocol/internal';
+import { PURGE_HEADER, PURGE_STATUS, readText } from '@ledgermq/protocol';
 import { perform } from '../../service/common/operation.ts';
 import { answering } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';

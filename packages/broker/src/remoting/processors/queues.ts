@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import {
   decodeConsumeQueueHeader,
+  decodeDeleteLettersHeader,
   decodeMaxOffsetHeader,
   decodeQueryMessageHeader,
   decodeQueueHeader,
@@ -11,14 +12,11 @@ import {
   encodeTimestampHeader,
   readOffset,
   ResponseCode,
-} from '@ledgermq/protocol';
-import {
-  decodeDeleteLettersHeader,
   SEARCH_AGO_MS,
   WRITE_PROBE,
   WRITES_HEALTHY,
   WRITES_SLOW,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { KeyLookupResult } from '../../replica/group-port.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { TagFilter } from '../../service/filter/tag-filter.ts';

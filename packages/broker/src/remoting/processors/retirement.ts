@@ -1,12 +1,13 @@
 import { Buffer } from 'node:buffer';
-import { readBoolean, readRecords } from '@ledgermq/protocol';
 import {
   MOVED_KEYS,
   MOVED_MESSAGES,
+  readBoolean,
+  readRecords,
   RELEASED_MESSAGES,
   RETIREMENT_STATUS,
   TAKEN_TIMERS,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { perform } from '../../service/common/operation.ts';
 import { acceptMoved } from '../../service/retirement/accept-moved.ts';
 import { Departures, type Taken } from '../../service/retirement/departures.ts';

@@ -1,5 +1,4 @@
-import { readText, type ExtFields } from '@ledgermq/protocol';
-import { SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_PAGE } from '@ledgermq/protocol/internal';
+import { readText, SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_PAGE, type ExtFields } from '@ledgermq/protocol';
 import { authorOf } from '../../service/common/client-address.ts';
 import { perform } from '../../service/common/operation.ts';
 import { refused, type NotDone } from '../../service/common/refusal.ts';

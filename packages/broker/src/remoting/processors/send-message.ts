@@ -1,7 +1,13 @@
 import type { Buffer } from 'node:buffer';
-import { ResponseCode, decodeBatch, encodeRecallHandle, sendResponseTemplate } from '@ledgermq/protocol';
-import type { SendHeader } from '@ledgermq/protocol';
-import { sendResponseFields, encodeSendDetails } from '@ledgermq/protocol/internal';
+import {
+  decodeBatch,
+  encodeRecallHandle,
+  encodeSendDetails,
+  ResponseCode,
+  sendResponseFields,
+  sendResponseTemplate,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { BatchResult, SendOperation, SendResult } from '../../service/send/send-operation.ts';
 import type { SentMessage, StoredMessage } from '../../service/send/sent-message.ts';

@@ -1,4 +1,4 @@
-import { Turns, type TurnClock } from '@ledgermq/platform/internal';
+import { Turns, type TurnClock } from '@ledgermq/platform';
 import { Buffer } from 'node:buffer';
 import {
   consumedQueueStatsText,
@@ -6,6 +6,8 @@ import {
   decodeConsumeStatsHeader,
   decodeGroupTopicHeader,
   decodeTopicStatsHeader,
+  DELETED_LETTERS_FIELD,
+  DETAILS_FIELD,
   encodeBrokerStats,
   encodeGroupList,
   encodeGroupSubscription,
@@ -19,9 +21,9 @@ import {
   readOptionalBoolean,
   readText,
   topicQueueStatsText,
+  type BrokerStatsItem,
+  type TopicDetails,
 } from '@ledgermq/protocol';
-import { DELETED_LETTERS_FIELD, DETAILS_FIELD, type TopicDetails } from '@ledgermq/protocol/internal';
-import type { BrokerStatsItem } from '@ledgermq/protocol';
 import { perSecond, type WindowName } from '../../metrics/traffic-history.ts';
 import type { TrafficStats, TrafficWithin } from '../../metrics/traffic-stats.ts';
 import { consumedTopics } from '../../service/offsets/counted-topics.ts';

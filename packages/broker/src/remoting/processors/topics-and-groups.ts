@@ -2,20 +2,22 @@ import {
   decodeCreateTopicHeader,
   decodeDeleteGroupHeader,
   decodeDeleteTopicHeader,
+  decodePageRequest,
   decodeSubscriptionGroup,
   decodeSubscriptionGroupList,
   decodeTopicConfigList,
   encodeJavaJson,
   encodeSubscriptionGroup,
   encodeTopicList,
+  GROUP_TABLE,
   isSystemTopic,
   readInt,
   readText,
   SystemTopic,
+  TOPIC_TABLE,
   topicConfigToJson,
+  type TopicConfig,
 } from '@ledgermq/protocol';
-import type { TopicConfig } from '@ledgermq/protocol';
-import { decodePageRequest, GROUP_TABLE, TOPIC_TABLE } from '@ledgermq/protocol/internal';
 import { changeAll } from '../../service/common/change-all.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { SharedEncoding } from '../../service/common/shared-encoding.ts';

@@ -1,5 +1,4 @@
-import { readText } from '@ledgermq/protocol';
-import type { ReplicaTrafficPoints } from '@ledgermq/protocol/internal';
+import { readText, type ReplicaTrafficPoints } from '@ledgermq/protocol';
 import { Buffer } from 'node:buffer';
 import type { Reply } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';

@@ -10,15 +10,15 @@ import {
   userToInfo,
   type User,
   type UserChange,
-} from '@ledgermq/access/internal';
-import type { RemotingCommand } from '@ledgermq/protocol';
+} from '@ledgermq/access';
 import {
   decodeAclInfo,
   decodeUserInfo,
   encodeAclInfo,
   encodeUserInfo,
   userSubject,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { perform, waitFor, type Operation } from '../../service/common/operation.ts';
 import { DONE, refused } from '../../service/common/refusal.ts';
 import { accessRefusal } from '../../service/users/user-operations.ts';

@@ -1,4 +1,4 @@
-import type { Quota } from '@ledgermq/access/internal';
+import type { Quota } from '@ledgermq/access';
 import type { Logger } from '@ledgermq/platform';
 import type { QuotaEvents, QuotaOutcome } from '../../metrics/client-counters.ts';
 import type { CallerConnection, CallerQuota, QuotaWaiter } from '../../service/common/caller.ts';

@@ -1,7 +1,12 @@
 import type { Buffer } from 'node:buffer';
-import type { User, UserDirectory } from '@ledgermq/access/internal';
-import { DLQ_TOPIC_PREFIX, isRetryTopic, type SendHeader } from '@ledgermq/protocol';
-import { countBatch, type BrokerRequest } from '@ledgermq/protocol/internal';
+import type { User, UserDirectory } from '@ledgermq/access';
+import {
+  countBatch,
+  DLQ_TOPIC_PREFIX,
+  isRetryTopic,
+  type BrokerRequest,
+  type SendHeader,
+} from '@ledgermq/protocol';
 import type { ClientRegistry } from '../../service/clients/client-registry.ts';
 import type { CallerConnection, QuotaWaiter } from '../../service/common/caller.ts';
 import { quotaOwnerOf } from '../../service/common/quota-owner.ts';

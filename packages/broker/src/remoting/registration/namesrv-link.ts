@@ -1,7 +1,13 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { ALL_TOPICS_NEEDED, MASTER_NODE_ID, ResponseCode } from '@ledgermq/protocol';
-import type { RemotingCommand } from '@ledgermq/protocol';
-import { ACCEPTS_PAGES, isOtherClusterRefusal, laterMasterTerm } from '@ledgermq/protocol/internal';
+import {
+  ACCEPTS_PAGES,
+  ALL_TOPICS_NEEDED,
+  isOtherClusterRefusal,
+  laterMasterTerm,
+  MASTER_NODE_ID,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { NamesrvKind, RegisteredState, Registration } from './registration-command.ts';
 
 /** The functions of a name server connection that registration needs. */

@@ -1,17 +1,20 @@
 import type { Clock } from '@ledgermq/platform';
 import {
+  ACTIVE_GROUPS,
   CHANGES_SINCE,
-  MASTER_AWAY,
-  MASTER_ID,
-  NODE_ID,
-  REMOVED_TOPICS,
-  RequestCode,
   createRequest,
   encodeBrokerIdentityHeader,
   encodeRegisterBrokerHeader,
+  MASTER_AWAY,
+  MASTER_ID,
+  MORE_TOPICS,
+  NODE_ID,
+  REMOVED_TOPICS,
+  RequestCode,
+  RESTORE_ID,
+  TOPIC_DIGESTS,
+  type RemotingCommand,
 } from '@ledgermq/protocol';
-import type { RemotingCommand } from '@ledgermq/protocol';
-import { ACTIVE_GROUPS, MORE_TOPICS, RESTORE_ID, TOPIC_DIGESTS } from '@ledgermq/protocol/internal';
 import { RegistrationBody, type EncodedBody } from './registration-body.ts';
 import type { RoutedTopics } from './routed-topics.ts';
 import { TopicLists } from './topic-list.ts';

@@ -1,8 +1,19 @@
-import { decodeRecordPage, encodeRecordPage } from '@ledgermq/access/internal';
-import type { RecordFeed, RecordPage, UserStore } from '@ledgermq/access/internal';
+import {
+  decodeRecordPage,
+  encodeRecordPage,
+  type RecordFeed,
+  type RecordPage,
+  type UserStore,
+} from '@ledgermq/access';
 import type { Clock, Logger } from '@ledgermq/platform';
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { FIRST_START, isOtherClusterRefusal, RESTORE_ID } from '@ledgermq/protocol/internal';
+import {
+  createRequest,
+  FIRST_START,
+  isOtherClusterRefusal,
+  RequestCode,
+  ResponseCode,
+  RESTORE_ID,
+} from '@ledgermq/protocol';
 import type { Hearing } from '../../service/users/node-users.ts';
 import type { NamesrvConnection } from './namesrv-link.ts';
 

@@ -7,8 +7,8 @@ import {
   type Sender,
   topicDemands,
   type User,
-} from '@ledgermq/access/internal';
-import { brokerRequest, type BrokerRequest } from '@ledgermq/protocol/internal';
+} from '@ledgermq/access';
+import { brokerRequest, type BrokerRequest } from '@ledgermq/protocol';
 import type { ClientAccess } from '../../service/common/caller.ts';
 import { ANONYMOUS_USER, USER_PREFIX } from './forwarded-fields.ts';
 

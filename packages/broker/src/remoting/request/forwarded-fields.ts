@@ -15,7 +15,7 @@ export const FORWARDED_ONEWAY = 'forwardedOneway';
 export const OVERTAKEN = 'overtaken';
 /** Marks a request that is forwarded again after an `overtaken` response, because its client is still connected. */
 export const STILL_WAITS = 'stillWaits';
-export { NOT_LEADER } from '@ledgermq/protocol/internal';
+export { NOT_LEADER } from '@ledgermq/protocol';
 export const LEADER_ADDRESS = 'leaderAddress';
 /** In a notification of closed clients: they had received all responses and closed their connections normally. */
 export const CLIENTS_ENDED = 'ended';

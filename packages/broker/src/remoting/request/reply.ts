@@ -1,6 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { ProtocolError, ResponseCode, type ResponseParts } from '@ledgermq/protocol';
-import { unknownOutcomeRemark } from '@ledgermq/protocol/internal';
+import { ProtocolError, ResponseCode, unknownOutcomeRemark, type ResponseParts } from '@ledgermq/protocol';
 import { DONE, refusalOf } from '../../service/common/refusal.ts';
 import type { Done, NotDone, Refusal, RefusalReason } from '../../service/common/refusal.ts';
 import type { RequestContext } from './request-context.ts';

@@ -1,25 +1,23 @@
 import { Buffer } from 'node:buffer';
-import type { User } from '@ledgermq/access/internal';
-import { shapeKeeper } from '@ledgermq/platform/internal';
+import type { User } from '@ledgermq/access';
+import { shapeKeeper } from '@ledgermq/platform';
 import {
   createResponse,
+  earlierAttemptsOf,
   encodeCommand,
   encodeCommandAround,
-  isOneway,
-  ResponseCode,
-} from '@ledgermq/protocol';
-import {
-  earlierAttemptsOf,
   encodeCommandHead,
   FailedRequests,
+  isExecuted,
+  isOneway,
+  isRepeated,
+  isSendCode,
   isUnknownOutcome,
   relayNoteOf,
-  isRepeated,
-  isExecuted,
-  isSendCode,
+  ResponseCode,
   unknownOutcomeRemark,
-} from '@ledgermq/protocol/internal';
-import type { ResponseParts } from '@ledgermq/protocol';
+  type ResponseParts,
+} from '@ledgermq/protocol';
 import type { Caller, CallerQuota, ClientConnection } from '../../service/common/caller.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { Admission } from './admission.ts';

@@ -1,5 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { untilBeat } from '@ledgermq/platform/internal';
+import { untilBeat, type Clock, type TimerHandle } from '@ledgermq/platform';
 import type { Command } from '../../machine/command.ts';
 import type { Faults } from '../../metrics/faults.ts';
 import type { LeaderDuty } from '../leader-duty.ts';

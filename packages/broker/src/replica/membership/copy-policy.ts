@@ -1,4 +1,4 @@
-import type { GroupMode } from '@ledgermq/protocol/internal';
+import type { GroupMode } from '@ledgermq/protocol';
 import { decodeConfiguration, type ConfigurationState } from '@ledgermq/raft';
 import type { ReplicaCounts } from '../../machine/machine-settings.ts';
 import type { BrokerMachine } from '../../machine/machine.ts';

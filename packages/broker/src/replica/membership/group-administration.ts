@@ -1,4 +1,4 @@
-import type { GroupMode } from '@ledgermq/protocol/internal';
+import type { GroupMode } from '@ledgermq/protocol';
 
 /** The requested members of a group: voters, and learners that only receive the log. */
 export interface MembershipWish {

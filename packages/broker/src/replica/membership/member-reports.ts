@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { isStalled } from '@ledgermq/protocol/internal';
+import { isStalled } from '@ledgermq/protocol';
 import type { RaftDriver } from '@ledgermq/raft';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { GroupClock } from '../group-clock.ts';

@@ -1,4 +1,4 @@
-import { isStalled } from '@ledgermq/protocol/internal';
+import { isStalled } from '@ledgermq/protocol';
 import type { RaftDriver } from '@ledgermq/raft';
 import type { SegmentLog } from '@ledgermq/store';
 import type { FollowerProgress } from '../group-port.ts';

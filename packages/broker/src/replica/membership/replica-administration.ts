@@ -1,5 +1,5 @@
 import type { Logger } from '@ledgermq/platform';
-import type { GroupMode } from '@ledgermq/protocol/internal';
+import type { GroupMode } from '@ledgermq/protocol';
 import type { RaftDriver } from '@ledgermq/raft';
 import type { ReplicaCounts } from '../../machine/machine-settings.ts';
 import type { MembershipWish } from './group-administration.ts';

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@ledgermq/platform';
-import { isStalled, type OwnProgress } from '@ledgermq/protocol/internal';
+import { isStalled, type OwnProgress } from '@ledgermq/protocol';
 import type { LogIndex, RaftConfig, RaftDriver } from '@ledgermq/raft';
 
 /** The shortest time between two samples. */

@@ -1,4 +1,4 @@
-import { messageOf } from '@ledgermq/platform/internal/program';
+import { messageOf } from '@ledgermq/platform/program';
 import type { SocketPort } from '@ledgermq/protocol/net';
 import type { OutgoingPeerConfig, PeerPorts } from './outgoing-peer.ts';
 import type { NodeIntroduction, SeedAnswer } from './peer-directory.ts';

@@ -1,4 +1,4 @@
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { parseHostPort } from '@ledgermq/settings';
 
 /** Addresses that a node sends when it connects, because the configuration of the others does not contain them. */

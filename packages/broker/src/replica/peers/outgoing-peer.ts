@@ -1,12 +1,5 @@
-import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
-import { ownCopy } from '@ledgermq/platform/internal';
-import {
-  ANSWERS_MIN,
-  GROUP_LIVENESS_MS,
-  Liveness,
-  probe,
-  type ProbeEvents,
-} from '@ledgermq/protocol/internal';
+import { ownCopy, type Clock, type Logger, type Random, type TimerHandle } from '@ledgermq/platform';
+import { ANSWERS_MIN, GROUP_LIVENESS_MS, Liveness, probe, type ProbeEvents } from '@ledgermq/protocol';
 import type { Network, SocketPort } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import { encodePeerFrame, encodePeerNote, type Message, type RawPeerFrame } from '@ledgermq/raft';

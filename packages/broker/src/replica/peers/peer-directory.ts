@@ -1,4 +1,4 @@
-import { shape } from '@ledgermq/protocol/internal';
+import { shape } from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 
 /** What a node says about itself when it calls another. */

@@ -1,5 +1,5 @@
-import { ownCopy } from '@ledgermq/platform/internal';
-import { TLS_HANDSHAKE } from '@ledgermq/protocol/internal/tls';
+import { ownCopy } from '@ledgermq/platform';
+import { TLS_HANDSHAKE } from '@ledgermq/protocol/tls';
 import { BrokerError } from '../../errors.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import { readAnnouncement, type NodeAnnouncement } from './node-announcement.ts';

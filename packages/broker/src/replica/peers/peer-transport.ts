@@ -1,4 +1,4 @@
-import { listenOnce, withPort } from '@ledgermq/protocol/internal';
+import { listenOnce, withPort } from '@ledgermq/protocol';
 import { parseHostPort } from '@ledgermq/settings';
 import type { ServerPort, SocketPort } from '@ledgermq/protocol/net';
 import { PeerFrameDecoder, type Message, type RawPeerFrame, type Transport } from '@ledgermq/raft';

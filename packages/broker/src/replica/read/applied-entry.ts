@@ -1,4 +1,4 @@
-import { ENTRY_RECORDS_MAX, type AppliedEntry, type EntryPlace } from '@ledgermq/protocol/internal';
+import { ENTRY_RECORDS_MAX, type AppliedEntry, type EntryPlace } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, EntryKind, type Entry } from '@ledgermq/raft';
 import type { SegmentLog } from '@ledgermq/store';
 import { locateBody, recordSizeAt } from '../../machine/entry-body.ts';

@@ -1,4 +1,4 @@
-import { Turns, type TurnClock } from '@ledgermq/platform/internal';
+import { Turns, type TurnClock } from '@ledgermq/platform';
 import { locateRecord, recordStoreTimestamp } from '@ledgermq/protocol';
 import { hashKeyOfTopic, hashTopic, type KeySearch } from '@ledgermq/store';
 import type { KeyLookup, KeyLookupResult, KeyReader, QueueReader, RecordReader } from '../group-port.ts';

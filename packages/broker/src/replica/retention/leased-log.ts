@@ -1,4 +1,4 @@
-import { Turns, type TurnClock } from '@ledgermq/platform/internal';
+import { Turns, type TurnClock } from '@ledgermq/platform';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { LeasedMessages, type LeasedMessagesPorts } from './leased-messages.ts';
 

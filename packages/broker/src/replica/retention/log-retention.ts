@@ -1,5 +1,4 @@
-import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { Turns } from '@ledgermq/platform/internal';
+import { Turns, type Clock, type Logger, type TimerHandle } from '@ledgermq/platform';
 import type { LogIndex, SnapshotMeta } from '@ledgermq/raft';
 import { QueueUnits, type Disk, type ConsumeQueueStore } from '@ledgermq/store';
 import { BackupHolds, type HoldWish } from './backup-holds.ts';

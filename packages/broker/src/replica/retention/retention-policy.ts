@@ -1,5 +1,5 @@
 import type { SnapshotMeta } from '@ledgermq/raft';
-import { RESUME_SHARE, TIGHT_FACTOR } from '@ledgermq/settings/internal';
+import { RESUME_SHARE, TIGHT_FACTOR } from '@ledgermq/settings';
 
 const HOUR_MS = 3_600_000;
 

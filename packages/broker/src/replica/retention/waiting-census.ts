@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { nextTurn } from '@ledgermq/platform/internal';
+import { nextTurn, type Clock } from '@ledgermq/platform';
 import { QueueUnits, type ConsumeQueueStore, type TimerIndex } from '@ledgermq/store';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { Transaction } from '../../machine/tables/transactions.ts';

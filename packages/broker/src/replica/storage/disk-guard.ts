@@ -1,6 +1,5 @@
-import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { untilBeat } from '@ledgermq/platform/internal';
-import { RESUME_SHARE } from '@ledgermq/settings/internal';
+import { untilBeat, type Clock, type Logger, type TimerHandle } from '@ledgermq/platform';
+import { RESUME_SHARE } from '@ledgermq/settings';
 import type { Disk } from '@ledgermq/store';
 
 export interface DiskGuardConfig {

@@ -1,5 +1,4 @@
-import type { Clock, Logger } from '@ledgermq/platform';
-import { nextTurn } from '@ledgermq/platform/internal';
+import { nextTurn, type Clock, type Logger } from '@ledgermq/platform';
 import { ENTRY_HEADER_BYTES, EntryKind, type LogIndex } from '@ledgermq/raft';
 import { noPosition, type FolderUsage, type SegmentLog, type SnapshotFiles } from '@ledgermq/store';
 import { locateBody, recordSizeAt } from '../../machine/entry-body.ts';

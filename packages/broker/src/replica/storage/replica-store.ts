@@ -7,17 +7,17 @@ import {
   openMemberFiles,
   quarantineFolder,
   renameFormerQuarantine,
+  requireKnownFormats,
   SnapshotFiles,
   type DerivedStateConfig,
   type Disk,
   type HardStateFile,
+  type ReadTurns,
   type SegmentLog,
   type SegmentLogConfig,
   type StateLevel,
   type StoreMetrics,
 } from '@ledgermq/store';
-import type { ReadTurns } from '@ledgermq/store/internal';
-import { requireKnownFormats } from '@ledgermq/store/internal';
 import { quarantineSurplus, type SurplusPorts } from './log-surplus.ts';
 import { replicaFolder } from './replica-folder.ts';
 import { ReplicaState } from './replica-state.ts';

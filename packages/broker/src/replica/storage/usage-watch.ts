@@ -1,6 +1,5 @@
 import { join } from 'node:path/posix';
-import type { Clock } from '@ledgermq/platform';
-import { within } from '@ledgermq/platform/internal';
+import { within, type Clock } from '@ledgermq/platform';
 import { folderUsage, quarantineFolder, type Disk, type FolderUsage } from '@ledgermq/store';
 import { replicaFolder } from './replica-folder.ts';
 

@@ -1,5 +1,4 @@
-import type { Clock } from '@ledgermq/platform';
-import { LinkedQueue } from '@ledgermq/platform/internal';
+import { LinkedQueue, type Clock } from '@ledgermq/platform';
 import type { ClientConnection } from '../common/caller.ts';
 import type { ClientRegistry } from './client-registry.ts';
 

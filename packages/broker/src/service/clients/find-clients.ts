@@ -1,4 +1,4 @@
-import { CLIENTS_FOUND_MAX, type FoundClient, type FoundClients } from '@ledgermq/protocol/internal';
+import { CLIENTS_FOUND_MAX, type FoundClient, type FoundClients } from '@ledgermq/protocol';
 import type { ClientRegistry } from './client-registry.ts';
 
 const COMPARED_PER_TURN = 5_000;

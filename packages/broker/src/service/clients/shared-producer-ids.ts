@@ -1,4 +1,4 @@
-import { grpcSenderOf } from '@ledgermq/protocol/internal';
+import { grpcSenderOf } from '@ledgermq/protocol';
 import type { ClientAccess, ClientConnection } from '../common/caller.ts';
 
 /** The part of a `ClientEntry` that matters here. */

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { User } from '@ledgermq/access/internal';
+import type { User } from '@ledgermq/access';
 import type { RemotingCommand } from '@ledgermq/protocol';
 import type { Refusal } from './refusal.ts';
 

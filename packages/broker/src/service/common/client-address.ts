@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { splitHostPort } from '@ledgermq/protocol';
 import type { Caller, CallerConnection } from './caller.ts';
 
 /** The network address of the client, without its port, even if another replica forwarded the request. */

@@ -1,7 +1,6 @@
 // Limits for the messages that retention must keep. See docs/decisions/0066-held-bytes.md.
-import { retryTopicOf } from '@ledgermq/protocol';
-import type { HeldKind } from '@ledgermq/protocol/internal';
-import { HELD_SHARE, heldBytesOfDisk } from '@ledgermq/settings/internal';
+import { retryTopicOf, type HeldKind } from '@ledgermq/protocol';
+import { HELD_SHARE, heldBytesOfDisk } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { ServiceContext } from './service-context.ts';

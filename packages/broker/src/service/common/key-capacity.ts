@@ -1,5 +1,5 @@
 // Whether the table of deduplication keys can keep each key for its whole window. See docs/decisions/0082-deduplication-keys.md.
-import { deduplicationWindowMs, type ShortWindow } from '@ledgermq/protocol/internal';
+import { deduplicationWindowMs, type ShortWindow } from '@ledgermq/protocol';
 import type { KeyBlock } from '../../machine/tables/deduplication/key-block.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 

@@ -1,5 +1,4 @@
-import { ProtocolError } from '@ledgermq/protocol';
-import { NOT_REPEATABLE, RETIRING } from '@ledgermq/protocol/internal';
+import { NOT_REPEATABLE, ProtocolError, RETIRING } from '@ledgermq/protocol';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { errorText } from '../../metrics/faults.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

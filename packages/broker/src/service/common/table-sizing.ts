@@ -1,4 +1,4 @@
-import type { Capacity } from '@ledgermq/protocol/internal';
+import type { Capacity } from '@ledgermq/protocol';
 import { memoryPlanOf } from '../../config/memory-plan.ts';
 import { areEqualSizes, tableLimitsOf, type TableLimits } from '../../machine/tables/table-limits.ts';
 import type { ServiceContext } from './service-context.ts';

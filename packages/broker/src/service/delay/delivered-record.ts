@@ -1,6 +1,12 @@
-import { MessageProperty, SysFlag, SystemTopic } from '@ledgermq/protocol';
-import type { HostAddress, MessageRecord, RecordSpec } from '@ledgermq/protocol';
-import type { PropertyChanges } from '@ledgermq/protocol/internal';
+import {
+  MessageProperty,
+  SysFlag,
+  SystemTopic,
+  type HostAddress,
+  type MessageRecord,
+  type PropertyChanges,
+  type RecordSpec,
+} from '@ledgermq/protocol';
 import { rewriteProperties } from '../properties/rewritten-properties.ts';
 
 /** A delayed message as consumers receive it. Its delay properties stay visible to them, as in RocketMQ. */

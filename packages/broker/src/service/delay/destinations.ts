@@ -1,5 +1,4 @@
-import { MessageProperty, type MessageRecord, type TopicConfig } from '@ledgermq/protocol';
-import { hasPriorities } from '@ledgermq/protocol/internal';
+import { hasPriorities, MessageProperty, type MessageRecord, type TopicConfig } from '@ledgermq/protocol';
 import { stillExists } from '../../machine/incarnation.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

@@ -1,6 +1,11 @@
 import type { Buffer } from 'node:buffer';
-import { decodeProperties, MessageProperty, readRecord, SystemTopic } from '@ledgermq/protocol';
-import type { PropertyChanges } from '@ledgermq/protocol/internal';
+import {
+  decodeProperties,
+  MessageProperty,
+  readRecord,
+  SystemTopic,
+  type PropertyChanges,
+} from '@ledgermq/protocol';
 import { refused, type Refusal } from '../common/refusal.ts';
 import { RETRY_MS_MAX } from '../common/caller.ts';
 import { SCHEDULE_QUEUES } from '../../machine/bootstrap.ts';

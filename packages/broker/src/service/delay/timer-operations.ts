@@ -1,17 +1,15 @@
 import {
+  DUE_WITHIN_MS,
   findProperty,
   MessageProperty,
   readRecord,
   SystemTopic,
-  type MessageRecord,
-} from '@ledgermq/protocol';
-import {
-  DUE_WITHIN_MS,
   TIMERS_LISTED_MAX,
   type ListedTimer,
+  type MessageRecord,
   type TimerEnding,
   type TimerList,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import type { Caller } from '../common/caller.ts';

@@ -1,4 +1,4 @@
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import { readRecord, type MessageRecord } from '@ledgermq/protocol';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';

@@ -1,5 +1,10 @@
-import { decodeProperties, DLQ_TOPIC_PREFIX, readRecord, type MessageRecord } from '@ledgermq/protocol';
-import { DeadLetterFailure } from '@ledgermq/protocol/internal';
+import {
+  DeadLetterFailure,
+  decodeProperties,
+  DLQ_TOPIC_PREFIX,
+  readRecord,
+  type MessageRecord,
+} from '@ledgermq/protocol';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';
 import type { GroupPort, MessageFilter } from '../../replica/group-port.ts';
 

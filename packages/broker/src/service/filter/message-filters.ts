@@ -1,6 +1,10 @@
-import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
-import type { SubscriptionData, TagExpression } from '@ledgermq/protocol';
-import { TAG_EXPRESSION_LENGTH_MAX } from '@ledgermq/protocol/internal';
+import {
+  ExpressionType,
+  SUBSCRIBE_ALL,
+  TAG_EXPRESSION_LENGTH_MAX,
+  type SubscriptionData,
+  type TagExpression,
+} from '@ledgermq/protocol';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import { refused, type Refusal } from '../common/refusal.ts';
 import type { GroupPort, MessageFilter, SubscriptionGroupView } from '../../replica/group-port.ts';

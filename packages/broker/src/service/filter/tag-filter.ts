@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import {
   findProperty,
   javaStringHash,
@@ -8,8 +8,9 @@ import {
   NAME_END,
   parseTagExpression,
   VALUE_END,
+  type SubscriptionData,
+  type TagExpression,
 } from '@ledgermq/protocol';
-import type { SubscriptionData, TagExpression } from '@ledgermq/protocol';
 import type { MessageFilter } from '../../replica/group-port.ts';
 
 const TAGS: Buffer = Buffer.from(MessageProperty.TAGS);

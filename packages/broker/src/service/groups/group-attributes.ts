@@ -1,5 +1,4 @@
-import { validateTopic } from '@ledgermq/protocol';
-import { attributeFault, attributeNamed, GROUP_ATTRIBUTES } from '@ledgermq/protocol/internal';
+import { attributeFault, attributeNamed, GROUP_ATTRIBUTES, validateTopic } from '@ledgermq/protocol';
 import { normalizeAttributes, type Attributes } from '../../machine/attributes.ts';
 
 export type GroupAttributesChanged =

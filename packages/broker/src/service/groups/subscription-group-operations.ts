@@ -1,6 +1,12 @@
-import { defaultSubscriptionGroup, isSystemGroup, retryPolicyFault, validateGroup } from '@ledgermq/protocol';
-import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { REQUEST_MODE_PREFIX, type RequestModeChange } from '@ledgermq/protocol/internal';
+import {
+  defaultSubscriptionGroup,
+  isSystemGroup,
+  REQUEST_MODE_PREFIX,
+  retryPolicyFault,
+  validateGroup,
+  type RequestModeChange,
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
 import { refused } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';

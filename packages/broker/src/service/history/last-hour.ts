@@ -1,5 +1,5 @@
-import { Turns } from '@ledgermq/platform/internal';
-import { TRAFFIC_STEP_MS, TRAFFIC_STEPS, type TrafficPoint } from '@ledgermq/protocol/internal';
+import { Turns } from '@ledgermq/platform';
+import { TRAFFIC_STEP_MS, TRAFFIC_STEPS, type TrafficPoint } from '@ledgermq/protocol';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { Sample, type Figures, type Series } from './sample.ts';

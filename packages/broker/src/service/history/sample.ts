@@ -1,4 +1,4 @@
-import type { TrafficFigures } from '@ledgermq/protocol/internal';
+import type { TrafficFigures } from '@ledgermq/protocol';
 import { WorstRows } from '../../metrics/worst-rows.ts';
 
 /** One incarnation of a topic, or of a consumer group in a topic. Samples know it by its id. */

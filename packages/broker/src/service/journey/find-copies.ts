@@ -9,9 +9,10 @@ import {
   readRecord,
   retryTopicOf,
   SystemTopic,
+  type CopyPlace,
+  type JourneyQuery,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import type { CopyPlace, JourneyQuery } from '@ledgermq/protocol/internal';
 import { isWaitingTopic, stillExists } from '../../machine/incarnation.ts';
 import type { GroupPort, KeyLookupResult } from '../../replica/group-port.ts';
 import type { Caller } from '../common/caller.ts';

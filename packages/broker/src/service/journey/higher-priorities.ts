@@ -1,10 +1,10 @@
-import { MessageProperty } from '@ledgermq/protocol';
 import {
   hasPriorities,
   lastLowestQueue,
+  MessageProperty,
   priorityFactorOf,
   type HigherPriorities,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { FoundCopy } from './find-copies.ts';
 

@@ -1,13 +1,15 @@
-import { DeadLetterResend, MessageProperty, SysFlag } from '@ledgermq/protocol';
-import { DeadLetterFailure } from '@ledgermq/protocol/internal';
-import type {
-  CopyPlace,
-  CopyWait,
-  Journey,
-  JourneyGroup,
-  JourneyQuery,
-  MessageCopy,
-} from '@ledgermq/protocol/internal';
+import {
+  DeadLetterFailure,
+  DeadLetterResend,
+  MessageProperty,
+  SysFlag,
+  type CopyPlace,
+  type CopyWait,
+  type Journey,
+  type JourneyGroup,
+  type JourneyQuery,
+  type MessageCopy,
+} from '@ledgermq/protocol';
 import { fateOf } from '../../machine/tables/transaction-fate.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Operation } from '../common/operation.ts';

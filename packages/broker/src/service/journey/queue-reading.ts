@@ -1,13 +1,15 @@
 import type { Buffer } from 'node:buffer';
-import { runAtOnce } from '@ledgermq/platform/internal';
-import { ExpressionType, MessageProperty, TopicPerm } from '@ledgermq/protocol';
+import { runAtOnce } from '@ledgermq/platform';
 import {
+  ExpressionType,
   JUMP_KINDS,
+  MessageProperty,
+  TopicPerm,
   type CopyLease,
   type FilterVerdict,
   type HeldQueue,
   type QueueReading,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';

@@ -3,7 +3,7 @@ import {
   DEDUPLICATION_WINDOW_MS_MAX,
   deduplicationWindowMs,
   type DeduplicationPage,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { KEY_HASH_BYTES } from '../../machine/entry-keys.ts';
 import type { KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { Topic } from '../../machine/tables/topics.ts';

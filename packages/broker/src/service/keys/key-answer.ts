@@ -1,5 +1,10 @@
-import { isSystemGroup, TopicPerm } from '@ledgermq/protocol';
-import { routedWriteQueues, type KeyAnswer, type KeyQuestion } from '@ledgermq/protocol/internal';
+import {
+  isSystemGroup,
+  routedWriteQueues,
+  TopicPerm,
+  type KeyAnswer,
+  type KeyQuestion,
+} from '@ledgermq/protocol';
 import { isSwitching, lastEnds } from '../../machine/tables/key-epochs.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { ServiceContext } from '../common/service-context.ts';

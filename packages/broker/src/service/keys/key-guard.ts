@@ -6,7 +6,7 @@ import {
   type KeyLayout,
   type KeyQuestion,
   type KeyWait,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { isSwitching, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { Proposal } from '../../replica/group-port.ts';

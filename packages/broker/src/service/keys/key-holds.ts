@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import type { KeyProgress, KeyWait } from '@ledgermq/protocol/internal';
+import type { KeyProgress, KeyWait } from '@ledgermq/protocol';
 import { endOfEpoch, passedEpoch, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { ServiceContext } from '../common/service-context.ts';

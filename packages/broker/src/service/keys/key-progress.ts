@@ -1,4 +1,4 @@
-import type { KeyProgress, OffsetRange } from '@ledgermq/protocol/internal';
+import type { KeyProgress, OffsetRange } from '@ledgermq/protocol';
 import { epochAt, finishedRanges, lastEnds, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import { CursorKind } from '../../machine/tables/leases/key-cursors.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';

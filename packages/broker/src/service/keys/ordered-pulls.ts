@@ -1,11 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import {
-  mergedRanges,
-  OFFSET_RANGES_MAX,
-  offsetsIn,
-  rangesOf,
-  type OffsetRange,
-} from '@ledgermq/protocol/internal';
+import { mergedRanges, OFFSET_RANGES_MAX, offsetsIn, rangesOf, type OffsetRange } from '@ledgermq/protocol';
 import { finishedRanges, lastEnds, passedEpoch } from '../../machine/tables/key-epochs.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { ServiceContext } from '../common/service-context.ts';

@@ -1,5 +1,4 @@
-import type { RemotingCommand } from '@ledgermq/protocol';
-import type { KeyAnswer, KeyQuestion, ScheduleMove } from '@ledgermq/protocol/internal';
+import type { KeyAnswer, KeyQuestion, RemotingCommand, ScheduleMove } from '@ledgermq/protocol';
 import type { GroupPort } from '../../replica/group-port.ts';
 
 /** The other broker groups of the cluster. */

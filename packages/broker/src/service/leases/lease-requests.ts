@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { ReceiveResult } from '@ledgermq/protocol/internal';
+import type { ReceiveResult } from '@ledgermq/protocol';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Operation } from '../common/operation.ts';

@@ -1,6 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { isRetryTopic, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
-import type { KeyQuestion, ToldFilter } from '@ledgermq/protocol/internal';
+import { isRetryTopic, RETRY_TOPIC_PREFIX, type KeyQuestion, type ToldFilter } from '@ledgermq/protocol';
 import { pairKey } from '../../machine/table.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';

@@ -1,5 +1,4 @@
-import type { MessageQueue } from '@ledgermq/protocol';
-import { TASK_LOCK_MS } from '@ledgermq/protocol/internal';
+import { TASK_LOCK_MS, type MessageQueue } from '@ledgermq/protocol';
 import { TASK_LOCK_GROUP, type LockedQueue } from '../../machine/tables/queue-lock-table.ts';
 import type { StoredLocksPort } from '../../replica/group-port.ts';
 

@@ -1,5 +1,4 @@
-import type { MessageQueue } from '@ledgermq/protocol';
-import type { TaskLockAnswer } from '@ledgermq/protocol/internal';
+import type { MessageQueue, TaskLockAnswer } from '@ledgermq/protocol';
 import type { Operation } from '../common/operation.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import type { QueueLockOperations } from './queue-lock-operations.ts';

@@ -1,4 +1,4 @@
-import type { LeaseReset } from '@ledgermq/protocol/internal';
+import type { LeaseReset } from '@ledgermq/protocol';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
 import { endOf, firstOf } from '../../machine/tables/leases/filter-backlogs.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

@@ -2,8 +2,7 @@
 //
 // Nothing is stored while a group is away: what it has missed so far is the gap between its position and the start of the queue. The
 // master logs a count when the group crosses that gap. So retention costs nothing per group, however many are abandoned.
-import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
-import type { MissedMessages } from '@ledgermq/protocol/internal';
+import { DLQ_TOPIC_PREFIX, type MissedMessages } from '@ledgermq/protocol';
 import type { ConsumerOffset } from '../../machine/command.ts';
 import { purgedEnd } from '../../machine/purge.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';

@@ -1,5 +1,4 @@
-import { Turns, type TurnClock } from '@ledgermq/platform/internal';
-import type { Clock } from '@ledgermq/platform';
+import { Turns, type Clock, type TurnClock } from '@ledgermq/platform';
 import type { ConsumedQueueStats, MessageQueue, QueueTimeSpan, TopicQueueStats } from '@ledgermq/protocol';
 import { perSecond } from '../../metrics/traffic-history.ts';
 import type { TrafficStats, TrafficWithin } from '../../metrics/traffic-stats.ts';

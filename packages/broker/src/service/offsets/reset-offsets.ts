@@ -1,4 +1,4 @@
-import { Turns } from '@ledgermq/platform/internal';
+import { Turns } from '@ledgermq/platform';
 import type { ResetOffsetHeader, TopicConfig } from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
 import { authorOf } from '../common/client-address.ts';

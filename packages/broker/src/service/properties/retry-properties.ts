@@ -1,12 +1,13 @@
 import { Buffer } from 'node:buffer';
-import { createOffsetMsgId, MessageProperty } from '@ledgermq/protocol';
-import type { MessageRecord } from '@ledgermq/protocol';
 import {
+  createOffsetMsgId,
   DeadLetterFailure,
   failureText,
+  MessageProperty,
   type DeadLetterReason,
+  type MessageRecord,
   type PropertyChanges,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { ownPropertyBytes, rewriteProperties, SENT_PROPERTIES_BYTES_MAX } from './rewritten-properties.ts';
 import { valueOf } from './stored-properties.ts';
 

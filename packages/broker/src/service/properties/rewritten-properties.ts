@@ -3,9 +3,10 @@ import {
   DeadLetterResend,
   MessageProperty,
   PROPERTIES_BYTES_MAX,
+  PropertyPairs,
   TOPIC_LENGTH_MAX,
+  type PropertyChanges,
 } from '@ledgermq/protocol';
-import { PropertyPairs, type PropertyChanges } from '@ledgermq/protocol/internal';
 
 /** Size of a message id with IPv6 addresses, the longest kind. */
 const MESSAGE_ID_BYTES_MAX = 56;

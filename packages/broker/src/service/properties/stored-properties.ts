@@ -1,6 +1,5 @@
 import { Buffer, isAscii } from 'node:buffer';
-import { NAME_END_BYTE, VALUE_END_BYTE } from '@ledgermq/protocol';
-import { PropertyPairs } from '@ledgermq/protocol/internal';
+import { NAME_END_BYTE, PropertyPairs, VALUE_END_BYTE } from '@ledgermq/protocol';
 
 /** Separators of encoded properties: name \u0001 value \u0002. */
 const VALUE_MARK = '\u0001';

@@ -1,5 +1,4 @@
-import { TopicPerm } from '@ledgermq/protocol';
-import { limitsIn } from '@ledgermq/protocol/internal';
+import { limitsIn, TopicPerm } from '@ledgermq/protocol';
 import type { Caller, CallerQuota } from '../common/caller.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
 import { NOT_MASTER, notDone, refusalOf, refused, settling } from '../common/refusal.ts';

@@ -1,4 +1,4 @@
-import type { OffsetRange } from '@ledgermq/protocol/internal';
+import type { OffsetRange } from '@ledgermq/protocol';
 import type { NotDone } from '../common/refusal.ts';
 import type { QueueBounds, QueueRead } from '../../replica/group-port.ts';
 import type { WantedMessages } from '../filter/message-filters.ts';

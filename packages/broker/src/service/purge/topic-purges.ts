@@ -1,5 +1,5 @@
-import { Turns } from '@ledgermq/platform/internal';
-import type { PurgeHeader, PurgeStatus } from '@ledgermq/protocol/internal';
+import { Turns } from '@ledgermq/platform';
+import type { PurgeHeader, PurgeStatus } from '@ledgermq/protocol';
 import { promotedBetween } from '@ledgermq/raft';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { TopicsPort } from '../../replica/group-port.ts';

@@ -8,8 +8,8 @@ import {
   TopicPerm,
   validateTopic,
   type MessageRecord,
+  type MovedMessages,
 } from '@ledgermq/protocol';
-import type { MovedMessages } from '@ledgermq/protocol/internal';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
 import type { RecordWriter } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';

@@ -1,11 +1,13 @@
 import type { Buffer } from 'node:buffer';
-import { DLQ_TOPIC_PREFIX, readRecord, type MessageRecord } from '@ledgermq/protocol';
 import {
+  DLQ_TOPIC_PREFIX,
   MOVED_MAX,
+  readRecord,
+  type MessageRecord,
   type ReleasedMessages,
   type RetirementStatus,
   type TakenTimers,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { TimerPlace } from '../../machine/command.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';

@@ -1,11 +1,12 @@
-import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import {
+  leavesFor,
+  ResponseCode,
   SCHEDULE_MOVING,
   SCHEDULE_NOT_TAKEN,
   SCHEDULE_PAGE,
-  leavesFor,
+  type RemotingCommand,
   type ScheduleMove,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { OtherGroups } from '../keys/other-groups.ts';

@@ -1,5 +1,5 @@
 // The stored parts of limits, which apply again when the move of a topic ends or is called off.
-import { encodeLimits, LIMITS_PREFIX, limitsIn, type DividedLimits } from '@ledgermq/protocol/internal';
+import { encodeLimits, LIMITS_PREFIX, limitsIn, type DividedLimits } from '@ledgermq/protocol';
 import type { GroupPort, Proposal } from '../../replica/group-port.ts';
 import { proposed, waitFor, type Operation } from '../common/operation.ts';
 import { notDone, refused, type NotDone } from '../common/refusal.ts';

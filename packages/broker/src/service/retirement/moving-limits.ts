@@ -1,13 +1,13 @@
-import { retryTopicOf } from '@ledgermq/protocol';
 import {
   limitsIn,
   MOVING_TO,
+  retryTopicOf,
   shareOf,
   type DividedLimits,
   type LimitClaim,
   type LimitClaims,
   type LimitShare,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { countHeld } from '../../machine/tables/leases/held-rows.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { ServiceContext } from '../common/service-context.ts';

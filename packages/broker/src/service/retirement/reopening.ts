@@ -5,7 +5,7 @@ import {
   reserveTimeMs,
   reserveTimeValue,
   type KeyAnswer,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { waitFor, type Operation } from '../common/operation.ts';
 import type { NotDone } from '../common/refusal.ts';

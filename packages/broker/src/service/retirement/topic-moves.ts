@@ -1,6 +1,12 @@
-import { listed } from '@ledgermq/platform/internal';
-import type { DataVersion, TopicConfig } from '@ledgermq/protocol';
-import { leavesFor, MOVING_TO, type KeyAnswer, type NodeReport } from '@ledgermq/protocol/internal';
+import { listed } from '@ledgermq/platform';
+import {
+  leavesFor,
+  MOVING_TO,
+  type DataVersion,
+  type KeyAnswer,
+  type NodeReport,
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { Proposal } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';

@@ -1,5 +1,5 @@
 import { CronExpressionParser } from 'cron-parser';
-import { SCHEDULE_EVERY_MS } from '@ledgermq/protocol/internal';
+import { SCHEDULE_EVERY_MS } from '@ledgermq/protocol';
 import type { Schedule } from '../../machine/tables/schedules.ts';
 import {
   hasNewerSyntax,

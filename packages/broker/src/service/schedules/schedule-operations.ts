@@ -13,7 +13,7 @@ import {
   type SchedulePage,
   type StoredSchedule,
   type TimingCheck,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { scheduleBytes, scheduleKey, type Schedule } from '../../machine/tables/schedules.ts';
 import type { Proposal } from '../../replica/group-port.ts';

@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { MessageProperty } from '@ledgermq/protocol';
-import { JobProperty, PropertyPairs } from '@ledgermq/protocol/internal';
+import { JobProperty, MessageProperty, PropertyPairs } from '@ledgermq/protocol';
 import { scheduleKey, type Schedule } from '../../machine/tables/schedules.ts';
 import { errorText } from '../../metrics/faults.ts';
 import type { MessageCounters } from '../../metrics/message-counters.ts';

@@ -1,5 +1,11 @@
-import { isRetryTopic, MessageProperty, SysFlag } from '@ledgermq/protocol';
-import { JobProperty, placeOfKey, type StepOutput } from '@ledgermq/protocol/internal';
+import {
+  isRetryTopic,
+  JobProperty,
+  MessageProperty,
+  placeOfKey,
+  SysFlag,
+  type StepOutput,
+} from '@ledgermq/protocol';
 import type { Command } from '../../machine/command.ts';
 import { VOUCHED_SENDER } from '../../machine/retries/senders.ts';
 import type { MessageType } from '../../metrics/message-counters.ts';

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { deduplicationKeyFault, deduplicationWindowMs, JobProperty } from '@ledgermq/protocol/internal';
+import { deduplicationKeyFault, deduplicationWindowMs, JobProperty } from '@ledgermq/protocol';
 import { KEY_HASH_BYTES, type RecordKey } from '../../machine/entry-keys.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

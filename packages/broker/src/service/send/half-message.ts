@@ -1,5 +1,4 @@
-import { MessageProperty, SysFlag, SystemTopic, isRetryTopic } from '@ledgermq/protocol';
-import { PropertyPairs } from '@ledgermq/protocol/internal';
+import { isRetryTopic, MessageProperty, PropertyPairs, SysFlag, SystemTopic } from '@ledgermq/protocol';
 import type { SentMessage } from './sent-message.ts';
 import { valueOf } from '../properties/stored-properties.ts';
 

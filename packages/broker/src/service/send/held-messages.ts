@@ -1,4 +1,4 @@
-import type { HeldKind, Holding } from '@ledgermq/protocol/internal';
+import type { HeldKind, Holding } from '@ledgermq/protocol';
 import { ByteTally } from '../../machine/tables/byte-tally.ts';
 import type { SendOutcome } from '../../replica/outcome.ts';
 import { holderBytesMax, poolBytes, spareBytes } from '../common/held-bytes.ts';

@@ -1,11 +1,12 @@
 import type { Logger } from '@ledgermq/platform';
-import { isRetryTopic, SysFlag } from '@ledgermq/protocol';
 import {
-  hasPriorities,
-  JobProperty,
   DEDUPLICATION_WINDOW,
   deduplicationWindowMs,
-} from '@ledgermq/protocol/internal';
+  hasPriorities,
+  isRetryTopic,
+  JobProperty,
+  SysFlag,
+} from '@ledgermq/protocol';
 import type { Attributes } from '../../machine/attributes.ts';
 import type { TopicsPort } from '../../replica/group-port.ts';
 import { refused, type Refusal } from '../common/refusal.ts';

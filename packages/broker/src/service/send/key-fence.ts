@@ -1,5 +1,11 @@
-import { MessageProperty, SysFlag } from '@ledgermq/protocol';
-import { JobProperty, keyMovedRemark, KEYS_SWITCHING, placeOfKey } from '@ledgermq/protocol/internal';
+import {
+  JobProperty,
+  keyMovedRemark,
+  KEYS_SWITCHING,
+  MessageProperty,
+  placeOfKey,
+  SysFlag,
+} from '@ledgermq/protocol';
 import type { KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { Caller } from '../common/caller.ts';

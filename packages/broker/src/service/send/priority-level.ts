@@ -1,11 +1,12 @@
-import { MessageProperty, SysFlag } from '@ledgermq/protocol';
 import {
   addedLevels,
   JobProperty,
   lastLowestQueue,
+  MessageProperty,
   priorityIn,
   priorityLevelsOf,
-} from '@ledgermq/protocol/internal';
+  SysFlag,
+} from '@ledgermq/protocol';
 import { queueCountOf } from '../../machine/tables/topics.ts';
 import { refused, type Refusal } from '../common/refusal.ts';
 import { valueOf } from '../properties/stored-properties.ts';

@@ -1,5 +1,10 @@
-import { DLQ_TOPIC_PREFIX, isRetryTopic, MessageProperty, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
-import { JobProperty } from '@ledgermq/protocol/internal';
+import {
+  DLQ_TOPIC_PREFIX,
+  isRetryTopic,
+  JobProperty,
+  MessageProperty,
+  RETRY_TOPIC_PREFIX,
+} from '@ledgermq/protocol';
 import type { MessageCounters, MessageType } from '../../metrics/message-counters.ts';
 import type { TopicsPort } from '../../replica/group-port.ts';
 import { initialOf, valueOf } from '../properties/stored-properties.ts';

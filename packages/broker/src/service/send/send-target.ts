@@ -2,13 +2,13 @@ import {
   DeadLetterResend,
   DLQ_TOPIC_PREFIX,
   RETRY_TOPIC_PREFIX,
+  staysInOneBrokerGroup,
   SysFlag,
   SystemTopic,
   TopicPerm,
   validateTopic,
   type TopicConfig,
 } from '@ledgermq/protocol';
-import { staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
 import type { Caller } from '../common/caller.ts';
 import { refused, refusedWhileRetiring, type Refusal } from '../common/refusal.ts';
 import type { MessageProposer, SubscriptionGroupView } from '../../replica/group-port.ts';

@@ -1,4 +1,4 @@
-import { MOVING_TO, type AssignmentQuery } from '@ledgermq/protocol/internal';
+import { MOVING_TO, type AssignmentQuery } from '@ledgermq/protocol';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { ClientEntry, ClientRegistry, ConsumerGroupView } from '../clients/client-registry.ts';
 import type { ClientConnection } from '../common/caller.ts';

@@ -1,5 +1,4 @@
-import type { MessageQueue } from '@ledgermq/protocol';
-import type { FirstInFlight, GroupDetails } from '@ledgermq/protocol/internal';
+import type { FirstInFlight, GroupDetails, MessageQueue } from '@ledgermq/protocol';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 

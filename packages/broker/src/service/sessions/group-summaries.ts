@@ -1,7 +1,15 @@
-import { Turns } from '@ledgermq/platform/internal';
-import { DLQ_TOPIC_PREFIX, dlqTopicOf, isRetryTopic, isSystemGroup } from '@ledgermq/protocol';
-import { missedInQueues, SUMMARY_TOPICS_MAX } from '@ledgermq/protocol/internal';
-import type { BrokerGroupSummary, GroupQueues, GroupSummaryPage } from '@ledgermq/protocol/internal';
+import { Turns } from '@ledgermq/platform';
+import {
+  DLQ_TOPIC_PREFIX,
+  dlqTopicOf,
+  isRetryTopic,
+  isSystemGroup,
+  missedInQueues,
+  SUMMARY_TOPICS_MAX,
+  type BrokerGroupSummary,
+  type GroupQueues,
+  type GroupSummaryPage,
+} from '@ledgermq/protocol';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { consumedTopics } from '../offsets/counted-topics.ts';
 import type { QueueStatistics } from '../offsets/queue-statistics.ts';

@@ -1,8 +1,12 @@
 import { Buffer } from 'node:buffer';
-import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { isObject, LinkedQueue, within } from '@ledgermq/platform/internal';
-import { createRequest, ProtocolError, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import type { RemotingCommand } from '@ledgermq/protocol';
+import { isObject, LinkedQueue, within, type Clock, type TimerHandle } from '@ledgermq/platform';
+import {
+  createRequest,
+  ProtocolError,
+  RequestCode,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { OtherReplicas } from '../clients/other-replicas.ts';
 

@@ -1,6 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { TimerHandle } from '@ledgermq/platform';
-import { within } from '@ledgermq/platform/internal';
+import { within, type TimerHandle } from '@ledgermq/platform';
 import {
   changeBetween,
   type ClientRegistry,

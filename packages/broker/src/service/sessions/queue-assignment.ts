@@ -1,6 +1,13 @@
-import { queuesOfRoute, type MessageQueue, type TopicRouteData } from '@ledgermq/protocol';
-import { allocateQueuesAveragely, allocateQueuesByCircle, ANY_QUEUE } from '@ledgermq/protocol/internal';
-import type { AssignmentQuery, RequestMode } from '@ledgermq/protocol/internal';
+import {
+  allocateQueuesAveragely,
+  allocateQueuesByCircle,
+  ANY_QUEUE,
+  queuesOfRoute,
+  type AssignmentQuery,
+  type MessageQueue,
+  type RequestMode,
+  type TopicRouteData,
+} from '@ledgermq/protocol';
 import { refused, type Refusal } from '../common/refusal.ts';
 import type { AffectedMembers } from './affected-members.ts';
 import type { MemberLists } from './member-lists.ts';

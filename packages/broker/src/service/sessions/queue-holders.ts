@@ -1,12 +1,12 @@
-import { Turns } from '@ledgermq/platform/internal';
-import type { MessageQueue } from '@ledgermq/protocol';
+import { Turns } from '@ledgermq/platform';
 import {
   HANDOVER_GROUP_SUFFIX,
   hasPriorities,
   limitsIn,
   type GroupQueues,
   type HeldQueue,
-} from '@ledgermq/protocol/internal';
+  type MessageQueue,
+} from '@ledgermq/protocol';
 import { purgedEnd } from '../../machine/purge.ts';
 import { CursorKind, messagesFrom } from '../../machine/tables/leases/key-cursors.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';

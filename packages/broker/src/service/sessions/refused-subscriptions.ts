@@ -1,6 +1,5 @@
-import { ThrottledWarnings } from '@ledgermq/platform/internal';
-import { isSystemGroup } from '@ledgermq/protocol';
-import type { RefusedSubscription } from '@ledgermq/protocol/internal';
+import { ThrottledWarnings } from '@ledgermq/platform';
+import { isSystemGroup, type RefusedSubscription } from '@ledgermq/protocol';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { Refusal, RefusalReason } from '../common/refusal.ts';

@@ -1,4 +1,4 @@
-import type { ClientWork, TestSubscription } from '@ledgermq/protocol/internal';
+import type { ClientWork, TestSubscription } from '@ledgermq/protocol';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

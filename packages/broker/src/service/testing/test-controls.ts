@@ -1,10 +1,4 @@
-import type {
-  ClientWork,
-  GroupAgenda,
-  TestState,
-  TestSubscription,
-  TimeSkip,
-} from '@ledgermq/protocol/internal';
+import type { ClientWork, GroupAgenda, TestState, TestSubscription, TimeSkip } from '@ledgermq/protocol';
 import { LeaseEnding } from '../../machine/tables/leases/lease-table.ts';
 import type { Proposal } from '../../replica/group-port.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';

@@ -1,6 +1,10 @@
 import type { Buffer } from 'node:buffer';
-import { DLQ_TOPIC_PREFIX, readRecord } from '@ledgermq/protocol';
-import { DELETED_AT_ONCE_MAX, type DeleteLettersHeader } from '@ledgermq/protocol/internal';
+import {
+  DELETED_AT_ONCE_MAX,
+  DLQ_TOPIC_PREFIX,
+  readRecord,
+  type DeleteLettersHeader,
+} from '@ledgermq/protocol';
 import type { Command } from '../../machine/command.ts';
 import { BLOCK_OFFSETS } from '../../machine/tables/deleted-letters.ts';
 import type { Queue } from '../../machine/tables/queues.ts';

@@ -1,5 +1,4 @@
-import type { DataVersion } from '@ledgermq/protocol';
-import { reserveTimeMs } from '@ledgermq/protocol/internal';
+import { reserveTimeMs, type DataVersion } from '@ledgermq/protocol';
 import { restoredSince } from '../../machine/machine-settings.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';

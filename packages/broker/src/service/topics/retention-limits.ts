@@ -1,5 +1,4 @@
-import type { TopicConfig } from '@ledgermq/protocol';
-import { RESERVE_TIME, reservedHours, reserveTimeMs } from '@ledgermq/protocol/internal';
+import { RESERVE_TIME, reservedHours, reserveTimeMs, type TopicConfig } from '@ledgermq/protocol';
 import { refused, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 

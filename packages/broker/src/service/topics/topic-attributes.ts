@@ -1,4 +1,4 @@
-import { attributeFault, attributeNamed, TOPIC_ATTRIBUTES } from '@ledgermq/protocol/internal';
+import { attributeFault, attributeNamed, TOPIC_ATTRIBUTES } from '@ledgermq/protocol';
 
 /** The attributes of a topic after a change, or the reason why the change is rejected. */
 export type AttributesChanged =

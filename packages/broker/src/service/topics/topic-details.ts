@@ -1,6 +1,5 @@
-import { Turns, type TurnClock } from '@ledgermq/platform/internal';
-import type { TopicConfig } from '@ledgermq/protocol';
-import { deduplicationWindowMs, type TopicDetails } from '@ledgermq/protocol/internal';
+import { Turns, type TurnClock } from '@ledgermq/platform';
+import { deduplicationWindowMs, type TopicConfig, type TopicDetails } from '@ledgermq/protocol';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { keyCapacity } from '../common/key-capacity.ts';
 import { deletedLettersIn } from './deleted-letters.ts';

@@ -1,6 +1,10 @@
-import { isSystemTopic, validateTopic, type CreateTopicHeader } from '@ledgermq/protocol';
-import type { TopicConfig } from '@ledgermq/protocol';
-import { withLevelQueues } from '@ledgermq/protocol/internal';
+import {
+  isSystemTopic,
+  validateTopic,
+  withLevelQueues,
+  type CreateTopicHeader,
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
 import { refused, refusedWhileRetiring } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';

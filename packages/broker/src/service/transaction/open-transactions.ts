@@ -1,4 +1,4 @@
-import type { ListedTransaction, OpenTransactions } from '@ledgermq/protocol/internal';
+import type { ListedTransaction, OpenTransactions } from '@ledgermq/protocol';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 

@@ -1,5 +1,11 @@
-import { AccessError, entryText, UserStore } from '@ledgermq/access/internal';
-import type { InitialUser, User, UserDirectory } from '@ledgermq/access/internal';
+import {
+  AccessError,
+  entryText,
+  UserStore,
+  type InitialUser,
+  type User,
+  type UserDirectory,
+} from '@ledgermq/access';
 import type { Clock, Logger, Random } from '@ledgermq/platform';
 import type { UserConfig } from '../../config/user-config.ts';
 

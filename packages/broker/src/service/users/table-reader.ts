@@ -1,4 +1,4 @@
-import type { RecordFeed } from '@ledgermq/access/internal';
+import type { RecordFeed } from '@ledgermq/access';
 import type { TimerHandle } from '@ledgermq/platform';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupUsers } from './node-users.ts';

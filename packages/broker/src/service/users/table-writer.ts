@@ -1,4 +1,4 @@
-import { newsFor, type RecordFeed, type UserRecord, type UserStore } from '@ledgermq/access/internal';
+import { newsFor, type RecordFeed, type UserRecord, type UserStore } from '@ledgermq/access';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';

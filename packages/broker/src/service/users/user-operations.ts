@@ -1,4 +1,4 @@
-import { AccessError, type User, type UserChange, type UserDirectory } from '@ledgermq/access/internal';
+import { AccessError, type User, type UserChange, type UserDirectory } from '@ledgermq/access';
 import { addressList } from '@ledgermq/settings';
 import type { Caller } from '../common/caller.ts';
 import { clientAddressOf } from '../common/client-address.ts';

@@ -11,7 +11,7 @@ import {
   RefusalLog,
   type User,
   type UserDirectory,
-} from '@ledgermq/access/internal';
+} from '@ledgermq/access';
 import { scratchFolder, testIf, until } from '@ledgermq/harness';
 import { silentLogger, SystemClock } from '@ledgermq/platform';
 import { AdminAccess } from '../../../src/node/admin/admin-access.ts';

@@ -1,4 +1,4 @@
-import { COPY_LAG_MAX } from '@ledgermq/protocol/internal';
+import { COPY_LAG_MAX } from '@ledgermq/protocol';
 import test from 'ava';
 import { until } from '@ledgermq/harness';
 import { silentLogger, SystemClock, SystemRandom } from '@ledgermq/platform';

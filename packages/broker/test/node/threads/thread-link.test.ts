@@ -1,5 +1,5 @@
 import { MessageChannel } from 'node:worker_threads';
-import { CredentialKeys, UserStore } from '@ledgermq/access/internal';
+import { CredentialKeys, UserStore } from '@ledgermq/access';
 import { SystemRandom } from '@ledgermq/platform';
 import { encodePeerFrame, type Message } from '@ledgermq/raft';
 import test, { type ExecutionContext } from 'ava';

@@ -1,4 +1,4 @@
-import { RecentChanges, UserStore } from '@ledgermq/access/internal';
+import { RecentChanges, UserStore } from '@ledgermq/access';
 import { SystemClock, SystemRandom } from '@ledgermq/platform';
 import test from 'ava';
 import type { ClusterNews } from '../../../src/node/threads/thread-calls.ts';

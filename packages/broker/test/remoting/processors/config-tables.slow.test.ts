@@ -1,18 +1,17 @@
 import test from 'ava';
 import {
+  decodePage,
   decodeSubscriptionGroupTable,
   defaultSubscriptionGroup,
-  FRAME_BYTES_MAX,
-  plainTopic,
-} from '@ledgermq/protocol';
-import type { DataVersion, RemotingCommand } from '@ledgermq/protocol';
-import {
-  decodePage,
   encodePageRequest,
+  FRAME_BYTES_MAX,
   GROUP_TABLE,
+  plainTopic,
   TOPIC_TABLE,
+  type DataVersion,
   type PagedTable,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { machineLimits } from '../../../src/machine/machine-limits.ts';
 import { ServerFixture } from '../../server-fixture.ts';
 

@@ -1,15 +1,21 @@
 import test from 'ava';
 import { Buffer } from 'node:buffer';
-import { decodeKvTable, RequestCode } from '@ledgermq/protocol';
-import { decodeGroupQueues, decodeNodeReport, decodeOpenTransactions } from '@ledgermq/protocol/internal';
 import {
   decodeGroupDetails,
+  decodeGroupQueues,
+  decodeGroupSummaries,
+  decodeKvTable,
+  decodeNodeReport,
+  decodeOpenTransactions,
   decodeOperations,
   decodeTopicDetails,
   OPERATIONS_FACT,
-} from '@ledgermq/protocol/internal';
-import { decodeGroupSummaries, type GroupSummaryPage } from '@ledgermq/protocol/internal';
-import type { HeldQueue, NodeReport, OpenTransactions } from '@ledgermq/protocol/internal';
+  RequestCode,
+  type GroupSummaryPage,
+  type HeldQueue,
+  type NodeReport,
+  type OpenTransactions,
+} from '@ledgermq/protocol';
 import { RecordingConnection } from '../../recording-connection.ts';
 import { pullFields, ServerFixture } from '../../server-fixture.ts';
 

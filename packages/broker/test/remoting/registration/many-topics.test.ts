@@ -1,10 +1,14 @@
 import test from 'ava';
 import * as fc from 'fast-check';
 import { ManualClock } from '@ledgermq/harness';
-import { handleRequest, KvConfig, RouteTable, type ProcessorPorts } from '@ledgermq/namesrv';
-import type { RequestContext } from '@ledgermq/namesrv';
-import { silentLogger } from '@ledgermq/platform';
-import { runAtOnce } from '@ledgermq/platform/internal';
+import {
+  handleRequest,
+  KvConfig,
+  RouteTable,
+  type ProcessorPorts,
+  type RequestContext,
+} from '@ledgermq/namesrv';
+import { runAtOnce, silentLogger } from '@ledgermq/platform';
 import {
   createResponse,
   decodeRegisterBrokerBody,

@@ -2,13 +2,14 @@ import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
 import { silentLogger } from '@ledgermq/platform';
 import {
+  checkRegistrationBodyCrc,
   createResponse,
   decodeRegisterBrokerBody,
   decodeRegisterBrokerHeader,
-  checkRegistrationBodyCrc,
+  laterMasterRefusal,
+  otherClusterRefusal,
+  type RemotingCommand,
 } from '@ledgermq/protocol';
-import type { RemotingCommand } from '@ledgermq/protocol';
-import { laterMasterRefusal, otherClusterRefusal } from '@ledgermq/protocol/internal';
 import { NamesrvRegistration } from '../../../src/remoting/registration/namesrv-registration.ts';
 import { RAFT_TERM_FIELD } from '../../../src/remoting/registration/registration-command.ts';
 import { RoutedTopics } from '../../../src/remoting/registration/routed-topics.ts';

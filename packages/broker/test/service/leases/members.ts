@@ -1,5 +1,5 @@
-import { runAtOnce } from '@ledgermq/platform/internal';
-import type { HeldQueue } from '@ledgermq/protocol/internal';
+import { runAtOnce } from '@ledgermq/platform';
+import type { HeldQueue } from '@ledgermq/protocol';
 import { perform } from '../../../src/service/common/operation.ts';
 import type { LeaseOrder, ReceiveRequest } from '../../../src/service/leases/lease-requests.ts';
 import { queueHolders } from '../../../src/service/sessions/queue-holders.ts';

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert';
-import { runAtOnce } from '@ledgermq/platform/internal';
+import { runAtOnce } from '@ledgermq/platform';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { changeGroupAttributes } from '../../../src/service/groups/group-attributes.ts';

@@ -1,7 +1,11 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import { tagSubscription } from '@ledgermq/protocol';
-import { allocateQueuesAveragely, allocateQueuesByCircle, MOVING_TO } from '@ledgermq/protocol/internal';
+import {
+  allocateQueuesAveragely,
+  allocateQueuesByCircle,
+  MOVING_TO,
+  tagSubscription,
+} from '@ledgermq/protocol';
 import { ClientRegistry } from '../../../src/service/clients/client-registry.ts';
 import { AffectedMembers } from '../../../src/service/sessions/affected-members.ts';
 import { MemoryGroup } from '../../memory-group.ts';

@@ -6,9 +6,9 @@ import {
   encodeHeartbeat,
   RequestCode,
   ResponseCode,
+  SHARED_QUEUES,
   tagSubscription,
 } from '@ledgermq/protocol';
-import { SHARED_QUEUES } from '@ledgermq/protocol/internal';
 import { RecordingConnection } from '../../recording-connection.ts';
 import { ServerFixture } from '../../server-fixture.ts';
 

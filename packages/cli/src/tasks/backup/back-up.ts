@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { backupChange, plainly, type BackupWish } from '@ledgermq/admin/internal/backup';
-import { AdminPorts, IncompleteError, type AdminPortOptions, type Task } from '@ledgermq/admin/internal';
+import { backupChange, plainly, type BackupWish } from '@ledgermq/admin/backup';
+import { AdminPorts, IncompleteError, type AdminPortOptions, type Task } from '@ledgermq/admin';
 import type { Cluster } from '@ledgermq/client/internal';
 import { print } from '../../screen/output.ts';
 import { runChange, type TaskOptions } from '../task.ts';

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
-import { checkBackup, plainly, type BackupCheck } from '@ledgermq/admin/internal/backup';
-import { BackupDirectory, bytesOf, NodeDisk, reachOf } from '@ledgermq/broker/internal';
-import { bytesText, countOf, countText } from '@ledgermq/platform/internal';
+import { checkBackup, plainly, type BackupCheck } from '@ledgermq/admin/backup';
+import { BackupDirectory, bytesOf, NodeDisk, reachOf } from '@ledgermq/broker';
+import { bytesText, countOf, countText } from '@ledgermq/platform';
 import { warn } from '../../screen/output.ts';
 import { ProgressLine } from '../../screen/progress-line.ts';
 import { printOutcome, printResults } from '../../screen/results.ts';

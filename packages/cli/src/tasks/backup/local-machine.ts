@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import type { BackupMachine } from '@ledgermq/admin/internal/backup';
-import { lockDataDirectory, NodeDisk, nodeLevel } from '@ledgermq/broker/internal';
+import type { BackupMachine } from '@ledgermq/admin/backup';
+import { lockDataDirectory, NodeDisk, nodeLevel } from '@ledgermq/broker';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { parseHostPort } from '@ledgermq/settings';
 

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
-import { CredentialKeys } from '@ledgermq/access/internal';
+import { CredentialKeys } from '@ledgermq/access';
 import {
   existingPart,
   plainly,
@@ -8,17 +8,17 @@ import {
   type BackupMachine,
   type RestoreTask,
   type RestoreWish,
-} from '@ledgermq/admin/internal/backup';
-import { UsageError } from '@ledgermq/admin/internal';
+} from '@ledgermq/admin/backup';
+import { UsageError } from '@ledgermq/admin';
 import type { BrokerConfig } from '@ledgermq/broker';
-import { messageOf } from '@ledgermq/platform/internal/program';
+import { messageOf } from '@ledgermq/platform/program';
 import {
   describeFault,
   openConfigurationFile,
   readBrokerConfiguration,
+  readSecretFile,
   thisMachine,
 } from '@ledgermq/settings';
-import { readSecretFile } from '@ledgermq/settings/internal';
 import { warn } from '../../screen/output.ts';
 import { runChange, type TaskOptions } from '../task.ts';
 import { localMachine } from './local-machine.ts';

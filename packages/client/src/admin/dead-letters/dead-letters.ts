@@ -1,19 +1,17 @@
 import {
   DeadLetterResend,
-  DLQ_TOPIC_PREFIX,
-  dlqTopicOf,
-  RequestCode,
-  ResponseCode,
-  SysFlag,
-  retryTopicOf,
-  type MessageQueue,
-} from '@ledgermq/protocol';
-import {
   decodeJourney,
   DELETED_AT_ONCE_MAX,
+  DLQ_TOPIC_PREFIX,
+  dlqTopicOf,
   encodeDeleteLettersHeader,
+  RequestCode,
+  ResponseCode,
+  retryTopicOf,
+  SysFlag,
   type LetterPlace,
-} from '@ledgermq/protocol/internal';
+  type MessageQueue,
+} from '@ledgermq/protocol';
 import { AccessDeniedException } from '../../network/access-denied.ts';
 import { MQError } from '../../errors.ts';
 import { queueKey } from '../../network/message-queue.ts';

@@ -1,4 +1,4 @@
-import { DeadLetterFailure } from '@ledgermq/protocol/internal';
+import { DeadLetterFailure } from '@ledgermq/protocol';
 import type { StoredMessage } from '../messages/stored-message.ts';
 
 /** Why a message became a dead letter. */

@@ -6,6 +6,7 @@ import {
   encodeSendHeaderV2,
   isRetryTopic,
   MessageProperty,
+  PropertyPairs,
   queueOfShardingKey,
   RequestCode,
   ResponseCode,
@@ -14,7 +15,6 @@ import {
   SystemTopic,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { PropertyPairs } from '@ledgermq/protocol/internal';
 import { ELECTION_MS, type Cluster } from '../cluster.ts';
 import { notPossible, refusalBy } from '../errors.ts';
 import type { ResendLock } from './resend-lock.ts';

@@ -1,5 +1,11 @@
-import { decodeLockedQueues, encodeLockQueues, RequestCode, type MessageQueue } from '@ledgermq/protocol';
-import { RESENT_LETTERS, TOOLS_GROUP } from '@ledgermq/protocol/internal';
+import {
+  decodeLockedQueues,
+  encodeLockQueues,
+  RequestCode,
+  RESENT_LETTERS,
+  TOOLS_GROUP,
+  type MessageQueue,
+} from '@ledgermq/protocol';
 import { RepeatingTimer } from '@ledgermq/protocol/net';
 import { uniqueName } from '../../options/config.ts';
 import { asError } from '../../errors.ts';

@@ -1,4 +1,4 @@
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform';
 import { ledgermq, operand } from '../command-line.ts';
 import type { Explanation } from './explanation.ts';
 import { copiesOf, isOfGroup, type Copy, type MessageFacts, type Verdict } from './facts.ts';

@@ -1,10 +1,12 @@
-import { DLQ_TOPIC_PREFIX, isSystemGroup, RequestCode } from '@ledgermq/protocol';
 import {
   decodeJourney,
+  DLQ_TOPIC_PREFIX,
+  isSystemGroup,
+  RequestCode,
   type CopyWait,
   type JourneyQuery,
   type LimitsInForce,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Gaps } from '../gaps.ts';
 import type { Cluster } from '../cluster.ts';
 import { NotFoundError } from '../errors.ts';

@@ -1,4 +1,4 @@
-import type { Journey, MessageCopy } from '@ledgermq/protocol/internal';
+import type { Journey, MessageCopy } from '@ledgermq/protocol';
 import type { Gap } from '../gaps.ts';
 import type { Explanation } from './explanation.ts';
 

@@ -1,4 +1,4 @@
-import { countOf, roughly } from '@ledgermq/platform/internal';
+import { countOf, roughly } from '@ledgermq/platform';
 import type {
   CopyLease,
   FilterVerdict,
@@ -6,7 +6,7 @@ import type {
   KeyWait,
   OffsetJump,
   QueueReading,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { ledgermq, operand } from '../command-line.ts';
 import type { Copy, MessageFacts, Verdict } from './facts.ts';
 import { passageOf } from './passage.ts';

@@ -1,4 +1,4 @@
-import type { OffsetJump, QueueReading } from '@ledgermq/protocol/internal';
+import type { OffsetJump, QueueReading } from '@ledgermq/protocol';
 
 /** How the offset of a group has got past a message. */
 export type Passage =

@@ -1,5 +1,5 @@
-import { countOf, durationText } from '@ledgermq/platform/internal';
-import { shareOf, type LimitsInForce, type QueueReading } from '@ledgermq/protocol/internal';
+import { countOf, durationText } from '@ledgermq/platform';
+import { shareOf, type LimitsInForce, type QueueReading } from '@ledgermq/protocol';
 import { ledgermq, operand } from '../command-line.ts';
 import type { Copy, Verdict } from './facts.ts';
 

@@ -1,4 +1,4 @@
-import { roughly } from '@ledgermq/platform/internal';
+import { roughly } from '@ledgermq/platform';
 import type { JourneyStep } from './explanation.ts';
 import type { Copy } from './facts.ts';
 

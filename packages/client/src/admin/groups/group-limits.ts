@@ -1,4 +1,4 @@
-import { encodeLimits, leavesFor, limitsFault, type GroupLimits } from '@ledgermq/protocol/internal';
+import { encodeLimits, leavesFor, limitsFault, type GroupLimits } from '@ledgermq/protocol';
 import { badOptions } from '../../errors.ts';
 import { AccessDeniedException } from '../../network/access-denied.ts';
 import { requireNames, type Names } from '../../options/option-names.ts';

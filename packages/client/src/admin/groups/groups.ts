@@ -4,26 +4,24 @@ import {
   defaultSubscriptionGroup,
   encodeDeleteGroupHeader,
   encodeDeleteTopicHeader,
+  encodeOptions,
   encodeSubscriptionGroup,
+  givenOptions,
+  GROUP_OPTIONS,
+  GROUP_TABLE,
   isSystemGroup,
+  LIMITS_PREFIX,
+  REQUEST_MODE_PREFIX,
   RequestCode,
   ResponseCode,
   retryTopicOf,
   type ClientConnectionInfo,
+  type OptionChanges,
+  type RequestMode,
   type RetryPolicy,
   type SubscriptionData,
   type SubscriptionGroupConfig,
 } from '@ledgermq/protocol';
-import {
-  encodeOptions,
-  givenOptions,
-  GROUP_OPTIONS,
-  GROUP_TABLE,
-  LIMITS_PREFIX,
-  REQUEST_MODE_PREFIX,
-  type OptionChanges,
-  type RequestMode,
-} from '@ledgermq/protocol/internal';
 import type { Brokers, Cluster } from '../cluster.ts';
 import { onEach } from '../concurrently.ts';
 import { NotFoundError } from '../errors.ts';

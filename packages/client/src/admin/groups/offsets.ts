@@ -1,23 +1,21 @@
 import {
   decodeConsumeStats,
+  decodeLeaseResets,
   decodeResetOffsetBody,
   decodeTimeSpans,
   encodeConsumeStatsHeader,
   encodeResetOffsetHeader,
+  encodeResetTargets,
   isRetryTopic,
   RequestCode,
+  RESET_TARGETS_MAX,
   ResponseCode,
   retryTopicOf,
   type ConsumedQueueStats,
   type MessageQueue,
   type QueueNumber,
-} from '@ledgermq/protocol';
-import {
-  decodeLeaseResets,
-  encodeResetTargets,
-  RESET_TARGETS_MAX,
   type ResetTarget,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { queueKey } from '../../network/message-queue.ts';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
 import { mapConcurrently, onEach } from '../concurrently.ts';

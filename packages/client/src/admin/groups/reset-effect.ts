@@ -1,5 +1,5 @@
-import { countOf } from '@ledgermq/platform/internal';
-import type { LeaseReset } from '@ledgermq/protocol/internal';
+import { countOf } from '@ledgermq/platform';
+import type { LeaseReset } from '@ledgermq/protocol';
 
 /** Numbers of messages. */
 export type ResetTotals = Omit<LeaseReset, 'queueId'>;

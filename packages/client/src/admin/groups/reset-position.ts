@@ -1,5 +1,5 @@
 import { inspect, types } from 'node:util';
-import { readMoment } from '@ledgermq/platform/internal';
+import { readMoment } from '@ledgermq/platform';
 
 /** Where a reset goes, with a time in ms since 1970, or a clause that shows the right forms. */
 export type ResetReading =

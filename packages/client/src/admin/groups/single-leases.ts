@@ -1,19 +1,19 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
+import { sleep } from '@ledgermq/platform';
 import {
   decodeReceivedMessages,
   decodeReceiveResult,
   decodeSettleResults,
   encodeReceiveHeader,
-} from '@ledgermq/protocol/internal';
-import { encodeSettleHeader, encodeSettlements } from '@ledgermq/protocol/internal';
-import type {
-  Lease,
-  ReceivedMessage,
-  ReceiveHeader,
-  Settlement,
-  SettleResult,
-} from '@ledgermq/protocol/internal';
+  encodeSettleHeader,
+  encodeSettlements,
+  RequestCode,
+  ResponseCode,
+  type Lease,
+  type ReceivedMessage,
+  type ReceiveHeader,
+  type Settlement,
+  type SettleResult,
+} from '@ledgermq/protocol';
 import { MQBrokerException } from '../../errors.ts';
 import { mustRepeat, pauseMs, throughOutage, whileReachable } from '../../network/retry-policy.ts';
 import { refusalOf } from '../../leases/lease-answers.ts';

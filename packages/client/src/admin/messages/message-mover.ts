@@ -3,20 +3,18 @@ import {
   decodeProperties,
   isRetryTopic,
   MessageProperty,
-  readRecords,
-  recordSize,
-  RequestCode,
-  writeRecord,
-  type MessageRecord,
-  type RemotingCommand,
-} from '@ledgermq/protocol';
-import {
   MOVED_KEYS,
   MOVED_MESSAGES,
+  readRecords,
+  recordSize,
   RELEASED_MESSAGES,
+  RequestCode,
   TAKEN_TIMERS,
+  writeRecord,
+  type MessageRecord,
   type ReleasedMessages,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { BrokerGroups } from '../replicas/broker-groups.ts';
 import { ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
 import { onEach } from '../concurrently.ts';

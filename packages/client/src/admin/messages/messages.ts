@@ -1,6 +1,8 @@
-import { listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform';
 import {
   encodeQueryMessageHeader,
+  joinHostPort,
+  normalHostPort,
   parseOffsetMsgId,
   ProtocolError,
   readRecords,
@@ -9,7 +11,6 @@ import {
   SystemTopic,
   type OffsetMsgId,
 } from '@ledgermq/protocol';
-import { joinHostPort, normalHostPort } from '@ledgermq/protocol/internal';
 import { AccessDeniedException } from '../../network/access-denied.ts';
 import { badOptions } from '../../errors.ts';
 import { Gaps } from '../gaps.ts';

@@ -8,11 +8,11 @@ import {
   readRecords,
   RequestCode,
   ResponseCode,
+  TOOLS_GROUP,
   type MessageQueue,
   type MessageRecord,
   type TopicQueueStats,
 } from '@ledgermq/protocol';
-import { TOOLS_GROUP } from '@ledgermq/protocol/internal';
 import { throughOutage } from '../../network/retry-policy.ts';
 import { ELECTION_MS, type Cluster, type RequestOptions } from '../cluster.ts';
 import { refusalBy } from '../errors.ts';

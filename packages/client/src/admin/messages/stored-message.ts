@@ -1,17 +1,18 @@
 import {
   createOffsetMsgId,
+  DeadLetterFailure,
   DeadLetterResend,
   decodeProperties,
   decompressBody,
   DLQ_TOPIC_PREFIX,
   isRetryTopic,
+  joinHostPort,
   MessageProperty,
   RETRY_TOPIC_PREFIX,
   SysFlag,
   SystemTopic,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { DeadLetterFailure, joinHostPort } from '@ledgermq/protocol/internal';
 import { keepDecompressed, type Content } from '../../message/large-bodies.ts';
 
 const PROTOCOL_PROPERTIES: ReadonlySet<string> = new Set<string>([

@@ -1,12 +1,13 @@
-import { RequestCode, SystemTopic } from '@ledgermq/protocol';
 import {
   decodeTimerList,
   DUE_WITHIN_MS,
+  RequestCode,
+  SystemTopic,
   TIMERS_LISTED_MAX,
   type ListedTimer,
   type TimerEnding,
   type TimerList,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Gaps } from '../gaps.ts';
 import { ELECTION_MS, type Cluster } from '../cluster.ts';
 import { notPossible } from '../errors.ts';

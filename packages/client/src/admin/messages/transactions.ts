@@ -1,18 +1,16 @@
 import {
+  BY_OPERATOR,
+  decodeOpenTransactions,
   encodeEndTransactionHeader,
   MessageProperty,
   RequestCode,
   ResponseCode,
   SystemTopic,
+  type ListedTransaction,
+  type OpenTransactions,
   type RemotingCommand,
   type TransactionDecision,
 } from '@ledgermq/protocol';
-import {
-  BY_OPERATOR,
-  decodeOpenTransactions,
-  type ListedTransaction,
-  type OpenTransactions,
-} from '@ledgermq/protocol/internal';
 import { requireSuccess } from '../../network/broker-requests.ts';
 import type { Cluster } from '../cluster.ts';
 import { concurrently } from '../concurrently.ts';

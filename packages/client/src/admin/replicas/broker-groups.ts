@@ -1,5 +1,10 @@
-import { decodePropertiesText, encodePropertiesText, RequestCode } from '@ledgermq/protocol';
-import { RETIREMENT_STATUS, type RetirementStatus } from '@ledgermq/protocol/internal';
+import {
+  decodePropertiesText,
+  encodePropertiesText,
+  RequestCode,
+  RETIREMENT_STATUS,
+  type RetirementStatus,
+} from '@ledgermq/protocol';
 import { ELECTION_MS, type Cluster } from '../cluster.ts';
 
 const PATIENT = { retryMs: ELECTION_MS } as const;

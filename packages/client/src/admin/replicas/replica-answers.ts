@@ -1,5 +1,14 @@
-import { decodeKvTable, isAnyAddress, isLoopback, RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { BRIEF, isHostPort, splitHostPort, type BrokerGroupView } from '@ledgermq/protocol/internal';
+import {
+  BRIEF,
+  decodeKvTable,
+  isAnyAddress,
+  isHostPort,
+  isLoopback,
+  RequestCode,
+  ResponseCode,
+  splitHostPort,
+  type BrokerGroupView,
+} from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { Cluster } from '../cluster.ts';
 

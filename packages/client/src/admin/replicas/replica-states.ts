@@ -1,4 +1,4 @@
-import { copyFaultOf, type CopyFault, type OwnProgress } from '@ledgermq/protocol/internal';
+import { copyFaultOf, type CopyFault, type OwnProgress } from '@ledgermq/protocol';
 import type { Brokers, Cluster } from '../cluster.ts';
 import {
   askReplicas,

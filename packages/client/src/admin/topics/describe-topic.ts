@@ -1,6 +1,5 @@
-import { within } from '@ledgermq/platform/internal';
-import { isSystemTopic, type MessageQueue } from '@ledgermq/protocol';
-import { reserveTimeMs, type TOPIC_OPTIONS } from '@ledgermq/protocol/internal';
+import { within } from '@ledgermq/platform';
+import { isSystemTopic, reserveTimeMs, type MessageQueue, type TOPIC_OPTIONS } from '@ledgermq/protocol';
 import { brokersOf, type Cluster } from '../cluster.ts';
 import { optionsOf } from './topic-settings.ts';
 import type { Topics } from './topics.ts';

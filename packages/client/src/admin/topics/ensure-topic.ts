@@ -1,15 +1,18 @@
-import { plainTopic, TopicPerm, type MessageQueue, type TopicConfig } from '@ledgermq/protocol';
 import {
   collectOptions,
   MOVING_TO,
   PLACEMENT,
+  plainTopic,
   reserveTimeMs,
   reserveTimeValue,
   routedWriteQueues,
   staysInOneBrokerGroup,
   TOPIC_OPTIONS,
+  TopicPerm,
   type KeyGuardStatus,
-} from '@ledgermq/protocol/internal';
+  type MessageQueue,
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import { badOptions } from '../../errors.ts';
 import { nameOf, type Topic } from '../../message/topic.ts';
 import { AccessDeniedException } from '../../network/access-denied.ts';

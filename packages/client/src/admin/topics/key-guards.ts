@@ -1,6 +1,11 @@
-import { poll } from '@ledgermq/platform/internal';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { KEY_GUARD_STATUS, KEY_PARTNERS, type KeyGuardStatus } from '@ledgermq/protocol/internal';
+import { poll } from '@ledgermq/platform';
+import {
+  KEY_GUARD_STATUS,
+  KEY_PARTNERS,
+  RequestCode,
+  ResponseCode,
+  type KeyGuardStatus,
+} from '@ledgermq/protocol';
 import type { Cluster } from '../cluster.ts';
 import { refusalBy } from '../errors.ts';
 

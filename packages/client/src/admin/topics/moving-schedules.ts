@@ -1,4 +1,4 @@
-import { leavesFor } from '@ledgermq/protocol/internal';
+import { leavesFor } from '@ledgermq/protocol';
 import { AccessDeniedException } from '../../network/access-denied.ts';
 import type { Schedules } from './schedules.ts';
 import type { TopicOnBroker } from './topics.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import { staysInOneBrokerGroup } from '@ledgermq/protocol';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
 import { groupsAreDown, type NoResponseError, NotFoundError, notPossible } from '../errors.ts';
 import type { Topics } from './topics.ts';

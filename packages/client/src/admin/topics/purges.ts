@@ -1,6 +1,5 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { RequestCode } from '@ledgermq/protocol';
-import { PURGE_HEADER, PURGE_STATUS, type PurgeStatus } from '@ledgermq/protocol/internal';
+import { sleep } from '@ledgermq/platform';
+import { PURGE_HEADER, PURGE_STATUS, RequestCode, type PurgeStatus } from '@ledgermq/protocol';
 import { asError, MQBrokerException } from '../../errors.ts';
 import { ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
 import { groupsAreDown, isUnknownRequest, NotFoundError, notPossible } from '../errors.ts';

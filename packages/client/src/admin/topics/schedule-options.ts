@@ -1,13 +1,14 @@
 import { Buffer } from 'node:buffer';
-import { decodeProperties, MessageProperty } from '@ledgermq/protocol';
 import {
+  decodeProperties,
   JobProperty,
+  MessageProperty,
   priorityIn,
   SCHEDULE_CATCH_UP_MS,
   SCHEDULE_MESSAGE_BYTES_MAX,
   type ScheduleChange,
   type StoredSchedule,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { badOptions } from '../../errors.ts';
 import { nameOf, type Topic } from '../../message/topic.ts';
 import { requireNames, type Names } from '../../options/option-names.ts';

@@ -1,6 +1,9 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { decodeProperties, MessageProperty, RequestCode, ResponseCode } from '@ledgermq/protocol';
+import { sleep } from '@ledgermq/platform';
 import {
+  decodeProperties,
+  MessageProperty,
+  RequestCode,
+  ResponseCode,
   SCHEDULE_CHANGE,
   SCHEDULE_MOVE,
   SCHEDULE_MOVING,
@@ -10,7 +13,7 @@ import {
   type ScheduleChange,
   type ScheduleMove,
   type StoredSchedule,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { badOptions, MQClientException, MQBrokerException } from '../../errors.ts';
 import { isRetiring } from '../../network/topic-growth.ts';
 import { brokersOf, ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';

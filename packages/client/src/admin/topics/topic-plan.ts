@@ -1,6 +1,5 @@
 // What `ensureTopic`, the command line and the HTTP API change in a topic. See docs/decisions/0089-a-topic-grows-into-its-features.md.
 import { isDeepStrictEqual } from 'node:util';
-import { plainTopic, TopicPerm, type TopicConfig } from '@ledgermq/protocol';
 import {
   ADDED_LEVELS,
   addedLevels,
@@ -10,6 +9,7 @@ import {
   leavesFor,
   MOVING_TO,
   PLACEMENT,
+  plainTopic,
   priorityLevelsOf,
   RESERVE_TIME,
   reserveTimeMs,
@@ -17,7 +17,9 @@ import {
   staysInOneBrokerGroup,
   TOPIC_ATTRIBUTES,
   TOPIC_OPTIONS,
-} from '@ledgermq/protocol/internal';
+  TopicPerm,
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import { brokersOf, type Brokers } from '../cluster.ts';
 import { notPossible } from '../errors.ts';
 import { brokerGroupFor } from './placement.ts';

@@ -1,4 +1,3 @@
-import type { TopicConfig } from '@ledgermq/protocol';
 import {
   ADDED_LEVELS,
   addedLevels,
@@ -18,7 +17,8 @@ import {
   type OptionChanges,
   type OptionFields,
   type OptionValues,
-} from '@ledgermq/protocol/internal';
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import { badOptions } from '../../errors.ts';
 
 /** A setting that is not given keeps its value. The numbers of queues are per broker group. */

@@ -2,32 +2,30 @@ import {
   asJsonObject,
   createRequest,
   decodeGroupList,
+  decodeTopicDetails,
   decodeTopicList,
   decodeTopicRoute,
   decodeTopicStats,
+  DELETED_LETTERS_FIELD,
+  DETAILS_FIELD,
   DLQ_TOPIC_PREFIX,
   encodeCreateTopicHeader,
   encodeDeleteTopicHeader,
   encodeRouteRequestHeader,
   isRetryTopic,
   isSystemTopic,
+  ONLY_CHECKS,
   parseFastjson,
   RequestCode,
   ResponseCode,
   SystemTopic,
+  TOPIC_TABLE,
   topicConfigFromJson,
   type ClusterInfo,
   type TopicConfig,
+  type TopicDetails,
   type TopicQueueStats,
 } from '@ledgermq/protocol';
-import {
-  ONLY_CHECKS,
-  decodeTopicDetails,
-  DELETED_LETTERS_FIELD,
-  DETAILS_FIELD,
-  type TopicDetails,
-} from '@ledgermq/protocol/internal';
-import { TOPIC_TABLE } from '@ledgermq/protocol/internal';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
 import { onEach } from '../concurrently.ts';
 import { NotFoundError } from '../errors.ts';

@@ -1,7 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
-import { SysFlag, type MessageRecord } from '@ledgermq/protocol';
-import { decompressOnServer, parsedJson } from '@ledgermq/protocol/internal';
+import { decompressOnServer, parsedJson, SysFlag, type MessageRecord } from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import type { Display } from '../../display/display.ts';
 import type { BodyType } from '../../display/protobuf.ts';

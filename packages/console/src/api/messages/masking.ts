@@ -1,4 +1,4 @@
-import { BodyText, isJobProperty, jobFieldsOf, letterJson, type JobFields } from '@ledgermq/admin/internal';
+import { BodyText, isJobProperty, jobFieldsOf, letterJson, type JobFields } from '@ledgermq/admin';
 import { ownProperties, sentTopicOf, storedMessage, type StoredMessage } from '@ledgermq/client/internal';
 import { isUtf8 } from 'node:buffer';
 import type { Display } from '../../display/display.ts';

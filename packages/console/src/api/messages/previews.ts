@@ -1,5 +1,5 @@
 import { brokersOf } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform';
 import { isSystemGroup, validateTopic } from '@ledgermq/protocol';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Call } from '../route.ts';

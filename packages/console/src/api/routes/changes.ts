@@ -1,4 +1,4 @@
-import { mentions, recentChanges } from '@ledgermq/admin/internal';
+import { mentions, recentChanges } from '@ledgermq/admin';
 import { ledgermq } from '@ledgermq/client/internal';
 import { flagsOf } from '../messages/summary.ts';
 import { pageOf } from '../paging.ts';

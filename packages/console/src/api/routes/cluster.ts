@@ -1,14 +1,7 @@
-import {
-  drainNode,
-  electionsOf,
-  execute,
-  resumeNode,
-  transferMaster,
-  type Change,
-} from '@ledgermq/admin/internal';
+import { drainNode, electionsOf, execute, resumeNode, transferMaster, type Change } from '@ledgermq/admin';
 import { ledgermq, type BrokerState } from '@ledgermq/client/internal';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
-import { CANNOT_PAUSE, system } from '@ledgermq/platform/internal';
+import { CANNOT_PAUSE, system } from '@ledgermq/platform';
 import type { LocalNodes, ProcessAction } from '../../callers/local-nodes.ts';
 import { nodeAccess } from '../../callers/node-control.ts';
 import type { ReplicaLoad } from '../../callers/replica-load.ts';

@@ -1,11 +1,16 @@
-import { deleteLetters, resendLetters } from '@ledgermq/admin/internal';
-import { failedAt, failureLine, failureOf, ledgermq, operand, meets } from '@ledgermq/client/internal';
-import type {
-  LetterFilter as Filter,
-  LetterSelection,
-  Operand,
-  QueueRange,
-  StoredMessage,
+import { deleteLetters, resendLetters } from '@ledgermq/admin';
+import {
+  failedAt,
+  failureLine,
+  failureOf,
+  ledgermq,
+  meets,
+  operand,
+  type LetterFilter as Filter,
+  type LetterSelection,
+  type Operand,
+  type QueueRange,
+  type StoredMessage,
 } from '@ledgermq/client/internal';
 import { dlqTopicOf } from '@ledgermq/protocol';
 import { GROUPS } from '../../callers/survey.ts';

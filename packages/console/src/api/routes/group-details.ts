@@ -1,8 +1,12 @@
-import { detailedGroupActivity, nextMessageOf, type GroupQueue } from '@ledgermq/admin/internal';
-import { ledgermq, mapConcurrently } from '@ledgermq/client/internal';
-import { brokersOf, operand, type MessageFilter } from '@ledgermq/client/internal';
-import { retryTopicOf, type ClientConnectionInfo, type SubscriptionData } from '@ledgermq/protocol';
-import type { FirstInFlight, GroupDetails } from '@ledgermq/protocol/internal';
+import { detailedGroupActivity, nextMessageOf, type GroupQueue } from '@ledgermq/admin';
+import { brokersOf, ledgermq, mapConcurrently, operand, type MessageFilter } from '@ledgermq/client/internal';
+import {
+  retryTopicOf,
+  type ClientConnectionInfo,
+  type FirstInFlight,
+  type GroupDetails,
+  type SubscriptionData,
+} from '@ledgermq/protocol';
 import { rangesOf } from '../messages/newest-page.ts';
 import { sampleOf } from '../messages/sample.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';

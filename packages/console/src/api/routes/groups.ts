@@ -12,22 +12,26 @@ import {
   type GroupActivity,
   type GroupQueue,
   type GroupSummary,
-} from '@ledgermq/admin/internal';
-import { brokersOf, readResetPosition } from '@ledgermq/client/internal';
-import { ledgermq, operand } from '@ledgermq/client/internal';
-import type { GroupOnBroker } from '@ledgermq/client/internal';
-import { isRetryTopic } from '@ledgermq/protocol';
+} from '@ledgermq/admin';
+import {
+  brokersOf,
+  ledgermq,
+  operand,
+  readResetPosition,
+  type GroupOnBroker,
+} from '@ledgermq/client/internal';
 import {
   fromFields,
   givenOptions,
   GROUP_OPTIONS,
+  isRetryTopic,
   missedInQueues,
   optionFlags,
   readOptions,
   toFields,
   type GroupDetails,
   type MissedInTopic,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { GROUPS } from '../../callers/survey.ts';
 import { Problem } from '../../errors.ts';
 import { flagsOf } from '../messages/summary.ts';

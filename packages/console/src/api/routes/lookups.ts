@@ -1,9 +1,16 @@
-import { clientsOn, entryOnReplicas } from '@ledgermq/admin/internal';
-import { AccessDeniedException } from '@ledgermq/client/internal';
-import { mapConcurrently, MQError, ownProperties, pullQueue, storedMessage } from '@ledgermq/client/internal';
-import type { MessageFilter, QueueRange, StoredMessage } from '@ledgermq/client/internal';
-import { ResponseCode } from '@ledgermq/protocol';
-import { CLIENTS_FOUND_MAX, type AppliedEntry, type EntryPlace } from '@ledgermq/protocol/internal';
+import { clientsOn, entryOnReplicas } from '@ledgermq/admin';
+import {
+  AccessDeniedException,
+  mapConcurrently,
+  MQError,
+  ownProperties,
+  pullQueue,
+  storedMessage,
+  type MessageFilter,
+  type QueueRange,
+  type StoredMessage,
+} from '@ledgermq/client/internal';
+import { CLIENTS_FOUND_MAX, ResponseCode, type AppliedEntry, type EntryPlace } from '@ledgermq/protocol';
 import { createHash } from 'node:crypto';
 import { Problem } from '../../errors.ts';
 import { PREVIEW, SCANNED } from '../messages/body.ts';

@@ -1,4 +1,4 @@
-import { addNodes, overviewOf, readClusterState, replaceNode } from '@ledgermq/admin/internal';
+import { addNodes, overviewOf, readClusterState, replaceNode } from '@ledgermq/admin';
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import { nodeAccess } from '../../callers/node-control.ts';
 import { expireKnownCluster } from '../../callers/survey.ts';

@@ -1,4 +1,4 @@
-import { isJobProperty } from '@ledgermq/admin/internal';
+import { isJobProperty } from '@ledgermq/admin';
 import type { Explanation } from '@ledgermq/client';
 import {
   AccessDeniedException,

@@ -1,17 +1,25 @@
-import { BodyText, withPriorities } from '@ledgermq/admin/internal';
+import { BodyText, withPriorities } from '@ledgermq/admin';
 import type { MessageQueue } from '@ledgermq/client';
-import { brokersOf, ledgermq, operand, onEach, receiveFrom, settleAt } from '@ledgermq/client/internal';
-import { releaseAt, storedMessage } from '@ledgermq/client/internal';
-import { countOf } from '@ledgermq/platform/internal';
-import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
 import {
+  brokersOf,
+  ledgermq,
+  onEach,
+  operand,
+  receiveFrom,
+  releaseAt,
+  settleAt,
+  storedMessage,
+} from '@ledgermq/client/internal';
+import { countOf } from '@ledgermq/platform';
+import {
+  DLQ_TOPIC_PREFIX,
   JobProperty,
   RateHintsByName,
   TAG_EXPRESSION_LENGTH_MAX,
-  type RateHints,
   type Lease,
+  type RateHints,
   type ReceivedMessage,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Static } from 'typebox';

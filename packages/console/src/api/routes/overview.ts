@@ -5,7 +5,7 @@ import {
   type Diagnosis,
   type Finding,
   type Severity,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { ledgermq } from '@ledgermq/client/internal';
 import type { Figure } from '../../callers/caller.ts';
 import { GROUPS, SURVEY, TOPIC_COUNT, type Survey } from '../../callers/survey.ts';

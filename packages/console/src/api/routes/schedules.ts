@@ -7,11 +7,10 @@ import {
   scheduleSummary,
   setSchedule,
   type ScheduleName,
-} from '@ledgermq/admin/internal';
+} from '@ledgermq/admin';
 import { ledgermq, MQError, operand } from '@ledgermq/client/internal';
-import { durationArgument } from '@ledgermq/platform/internal';
-import { decodeProperties, ResponseCode } from '@ledgermq/protocol';
-import { SCHEDULE_MESSAGE_BYTES_MAX } from '@ledgermq/protocol/internal';
+import { durationArgument } from '@ledgermq/platform';
+import { decodeProperties, ResponseCode, SCHEDULE_MESSAGE_BYTES_MAX } from '@ledgermq/protocol';
 import { Problem } from '../../errors.ts';
 import { bodyOf, WHOLE } from '../messages/body.ts';
 import { restoredFrom, type Original } from '../messages/masking.ts';

@@ -8,11 +8,15 @@ import {
   unlessDenied,
   updateTopic,
   type TopicSettings,
-} from '@ledgermq/admin/internal';
-import { brokersOf, ledgermq, operand } from '@ledgermq/client/internal';
-import { mapConcurrently } from '@ledgermq/client/internal';
-import type { TopicOnBroker, DetailedTopicStats } from '@ledgermq/client/internal';
-import { TopicPerm } from '@ledgermq/protocol';
+} from '@ledgermq/admin';
+import {
+  brokersOf,
+  ledgermq,
+  mapConcurrently,
+  operand,
+  type DetailedTopicStats,
+  type TopicOnBroker,
+} from '@ledgermq/client/internal';
 import {
   fromFields,
   givenOptions,
@@ -21,7 +25,8 @@ import {
   optionFlags,
   reserveTimeMs,
   TOPIC_OPTIONS,
-} from '@ledgermq/protocol/internal';
+  TopicPerm,
+} from '@ledgermq/protocol';
 import { Problem } from '../../errors.ts';
 import { flagsOf } from '../messages/summary.ts';
 import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';

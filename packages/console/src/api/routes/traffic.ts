@@ -1,5 +1,4 @@
-import { RequestCode } from '@ledgermq/protocol';
-import { TRAFFIC_STEP_MS } from '@ledgermq/protocol/internal';
+import { RequestCode, TRAFFIC_STEP_MS } from '@ledgermq/protocol';
 import { trafficOnReplicas, type TrafficQuestion } from '../../callers/replica-traffic.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { GroupPath } from '../schemas/groups.ts';

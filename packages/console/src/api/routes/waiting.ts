@@ -1,7 +1,6 @@
-import { endWait, type WaitEnding } from '@ledgermq/admin/internal';
+import { endWait, type WaitEnding } from '@ledgermq/admin';
 import { ledgermq, mapConcurrently, retriedGroupOf, type StoredMessage } from '@ledgermq/client/internal';
-import { MessageProperty } from '@ledgermq/protocol';
-import { DUE_WITHIN_MS, TIMERS_LISTED_MAX } from '@ledgermq/protocol/internal';
+import { DUE_WITHIN_MS, MessageProperty, TIMERS_LISTED_MAX } from '@ledgermq/protocol';
 import { LIMIT } from '../messages/newest-page.ts';
 import { summaryOf } from '../messages/summary.ts';
 import { perform } from '../perform.ts';

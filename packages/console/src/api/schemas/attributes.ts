@@ -1,5 +1,5 @@
 // The JSON fields for the options of topics and consumer groups, derived from the protocol's table of attributes.
-import type { OptionAttribute, OptionFields, OptionTable } from '@ledgermq/protocol/internal';
+import type { OptionAttribute, OptionFields, OptionTable } from '@ledgermq/protocol';
 import Type, { type TOptional, type TSchema, type TUnsafe } from 'typebox';
 import { flag, nullable } from './common.ts';
 

@@ -1,4 +1,4 @@
-import { GROUP_OPTIONS, LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol/internal';
+import { GROUP_OPTIONS, LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol';
 import Type, { type Static } from 'typebox';
 import { requestFields, responseFields } from './attributes.ts';
 import { answer, CHANGE, count, flag, GroupName, input, nullable, page, PAGING } from './common.ts';

@@ -1,4 +1,4 @@
-import { TAG_EXPRESSION_LENGTH_MAX } from '@ledgermq/protocol/internal';
+import { TAG_EXPRESSION_LENGTH_MAX } from '@ledgermq/protocol';
 import Type, { type Static } from 'typebox';
 import {
   answer,

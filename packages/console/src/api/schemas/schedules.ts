@@ -1,4 +1,4 @@
-import { SCHEDULE_CATCH_UP_MS, SCHEDULE_EVERY_MS } from '@ledgermq/protocol/internal';
+import { SCHEDULE_CATCH_UP_MS, SCHEDULE_EVERY_MS } from '@ledgermq/protocol';
 import Type, { type Static } from 'typebox';
 import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';
 import { TargetTopicName, text, time, TopicName } from './common.ts';

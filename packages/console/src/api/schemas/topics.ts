@@ -1,4 +1,4 @@
-import { TOPIC_OPTIONS } from '@ledgermq/protocol/internal';
+import { TOPIC_OPTIONS } from '@ledgermq/protocol';
 import Type, { type Static } from 'typebox';
 import { requestFields, responseFields } from './attributes.ts';
 import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';

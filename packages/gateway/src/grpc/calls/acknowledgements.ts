@@ -1,4 +1,4 @@
-import { SETTLED_AT_ONCE_MAX, type Settlement, type SettleResult } from '@ledgermq/protocol/internal';
+import { SETTLED_AT_ONCE_MAX, type Settlement, type SettleResult } from '@ledgermq/protocol';
 import type { Call } from '../call.ts';
 import type { GrpcClient } from '../client.ts';
 import { settle, type Receipt } from './receipt.ts';

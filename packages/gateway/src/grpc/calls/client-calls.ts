@@ -1,14 +1,15 @@
 import type { Clock } from '@ledgermq/platform';
 import {
   decodeCheckTransactionHeader,
+  decodeDeliveryPolicy,
   DEFAULT_DELAY_LEVELS_MS,
   readRecord,
   RequestCode,
   ResponseCode,
   retryDelayMs,
+  type DeliveryPolicy,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { decodeDeliveryPolicy, type DeliveryPolicy } from '@ledgermq/protocol/internal';
 import type { Call } from '../call.ts';
 import { deliveredMessageOf } from '../messages/delivered-message.ts';
 import { plainBodyOf } from '../messages/plain-body.ts';

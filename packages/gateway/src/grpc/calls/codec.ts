@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import type { Reservation } from '@ledgermq/protocol/internal';
+import { messageOf } from '@ledgermq/platform/program';
+import type { Reservation } from '@ledgermq/protocol';
 import type { EndpointContext } from '../context.ts';
 import { bufferOf, messaging } from '../fields.ts';
 import { decodedBytesOf } from '../messages/request-size.ts';

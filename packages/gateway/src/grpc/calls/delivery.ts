@@ -1,7 +1,6 @@
-import { nextTurn, within } from '@ledgermq/platform/internal';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
-import type { Lease, ReceivedMessage, Reservation } from '@ledgermq/protocol/internal';
+import { nextTurn, within } from '@ledgermq/platform';
+import { messageOf } from '@ledgermq/platform/program';
+import { DLQ_TOPIC_PREFIX, type Lease, type ReceivedMessage, type Reservation } from '@ledgermq/protocol';
 import type { Call } from '../call.ts';
 import type { Delivery, LeaseChange } from '../deliveries.ts';
 import { messaging, timeOf } from '../fields.ts';

@@ -1,12 +1,13 @@
-import { sleep } from '@ledgermq/platform/internal';
-import { decodeCommand, type RemotingCommand } from '@ledgermq/protocol';
+import { sleep } from '@ledgermq/platform';
 import {
+  decodeCommand,
   KEYS_SWITCHING,
   layoutInRemark,
   placeOfKey,
   RETIRING,
   type KeyLayout,
-} from '@ledgermq/protocol/internal';
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { Call } from '../call.ts';
 import type { Place } from '../placement.ts';
 

@@ -3,14 +3,16 @@ import {
   decodeRecallHandle,
   decodeSendResponseHeader,
   encodeEndTransactionHeader,
+  isExecuted,
+  isUnknownOutcome,
   parseOffsetMsgId,
   ProtocolError,
   RequestCode,
   ResponseCode,
   scanSendResponse,
   type RecallHandle,
+  type Reservation,
 } from '@ledgermq/protocol';
-import { isExecuted, isUnknownOutcome, type Reservation } from '@ledgermq/protocol/internal';
 import type { Call } from '../call.ts';
 import { producerGroupOf } from '../memberships.ts';
 import { messaging, topicOf } from '../fields.ts';

@@ -1,15 +1,15 @@
-import { RequestCode } from '@ledgermq/protocol';
 import {
   decodeLeaseHandle,
   decodeSettleResults,
   encodeLeaseHandle,
   encodeSettleHeader,
   encodeSettlements,
+  RequestCode,
   type Lease,
   type LeaseHandle,
   type Settlement,
   type SettleResult,
-} from '@ledgermq/protocol/internal';
+} from '@ledgermq/protocol';
 import type { Call } from '../call.ts';
 
 /** What a receipt handle says. The gateway keeps nothing, so any gateway can take it. */

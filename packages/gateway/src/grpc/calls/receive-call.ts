@@ -1,12 +1,15 @@
 import { Buffer } from 'node:buffer';
-import { sleep, within } from '@ledgermq/platform/internal';
-import { DLQ_TOPIC_PREFIX, ProtocolError, sqlSubscription, tagSubscription } from '@ledgermq/protocol';
-import type { SubscriptionData } from '@ledgermq/protocol';
+import { sleep, within } from '@ledgermq/platform';
 import {
+  DLQ_TOPIC_PREFIX,
+  ProtocolError,
   RECEIVED_AT_ONCE_MAX,
+  sqlSubscription,
   TAG_EXPRESSION_LENGTH_MAX,
+  tagSubscription,
   type Reservation,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionData,
+} from '@ledgermq/protocol';
 import type { Call, OpenCall } from '../call.ts';
 import { FIRST_LEASE_MS } from '../deliveries.ts';
 import { groupOf, messaging, msOf, topicOf } from '../fields.ts';

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { sleep, within } from '@ledgermq/platform/internal';
-import { RequestCode, ResponseCode, type RemotingCommand, type SubscriptionData } from '@ledgermq/protocol';
+import { sleep, within } from '@ledgermq/platform';
 import {
   decodeDeliveryPolicy,
   decodeReceivedMessages,
@@ -11,12 +10,16 @@ import {
   encodeSettleHeader,
   encodeSettlements,
   IF_RECEIVING,
+  RequestCode,
+  ResponseCode,
   type Lease,
   type RateHints,
   type ReceivedMessage,
   type ReceiveHeader,
+  type RemotingCommand,
   type SettleResult,
-} from '@ledgermq/protocol/internal';
+  type SubscriptionData,
+} from '@ledgermq/protocol';
 import type { Call } from '../call.ts';
 import type { TakeAttempt } from '../client.ts';
 import type { LeaseChange, PushReceive } from '../deliveries.ts';

@@ -6,7 +6,7 @@ import type {
   ServiceDefinition,
   UntypedServiceImplementation,
 } from '@grpc/grpc-js';
-import type { Reservation } from '@ledgermq/protocol/internal';
+import type { Reservation } from '@ledgermq/protocol';
 import type { Call, OpenCall } from '../call.ts';
 import { heartbeat, notifyClientTermination } from './client-calls.ts';
 import { decoded, encoded, statusOfThrown, type Decoder, type Encoder } from './codec.ts';

@@ -1,4 +1,4 @@
-import { INVISIBLE_MS_MAX, SETTLED_AT_ONCE_MAX, type Settlement } from '@ledgermq/protocol/internal';
+import { INVISIBLE_MS_MAX, SETTLED_AT_ONCE_MAX, type Settlement } from '@ledgermq/protocol';
 import { acknowledge } from './acknowledgements.ts';
 import type { Call } from '../call.ts';
 import { groupOf, msOf, topicOf, type messaging } from '../fields.ts';

@@ -1,8 +1,7 @@
 import { status as GrpcStatus, type ServerDuplexStream } from '@grpc/grpc-js';
 import type { TimerHandle } from '@ledgermq/platform';
-import { messageOf } from '@ledgermq/platform/internal/program';
-import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import type { Reservation } from '@ledgermq/protocol/internal';
+import { messageOf } from '@ledgermq/platform/program';
+import { ResponseCode, type RemotingCommand, type Reservation } from '@ledgermq/protocol';
 import { Call, type OpenCall } from '../call.ts';
 import type { Telemetry } from '../client.ts';
 import type { EndpointContext } from '../context.ts';

@@ -1,5 +1,5 @@
 import { ServerInterceptingCall, type ServerInterceptingCallInterface } from '@grpc/grpc-js';
-import { freeBuffer } from '@ledgermq/protocol/internal';
+import { freeBuffer } from '@ledgermq/protocol';
 
 type Listener = Parameters<ServerInterceptingCallInterface['start']>[0];
 

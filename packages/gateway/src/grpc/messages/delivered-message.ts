@@ -1,11 +1,13 @@
 import {
   createOffsetMsgId,
   decodeProperties,
+  JobProperty,
+  joinHostPort,
   MessageProperty,
+  priorityIn,
   SysFlag,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { joinHostPort, JobProperty, priorityIn } from '@ledgermq/protocol/internal';
 import { messaging, timeOf } from '../fields.ts';
 import type { PlainBody } from './plain-body.ts';
 import { isSystemProperty } from './sent-message.ts';

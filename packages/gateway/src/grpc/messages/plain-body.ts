@@ -1,8 +1,6 @@
 import { createHash, hash } from 'node:crypto';
-import type { Clock } from '@ledgermq/platform';
-import { nextTurn } from '@ledgermq/platform/internal';
-import type { MessageRecord } from '@ledgermq/protocol';
-import { reservedBody } from '@ledgermq/protocol/internal';
+import { nextTurn, type Clock } from '@ledgermq/platform';
+import { reservedBody, type MessageRecord } from '@ledgermq/protocol';
 
 /** A body as gRPC clients take it. It is decompressed, because they know none of the formats of remoting clients. */
 export interface PlainBody {

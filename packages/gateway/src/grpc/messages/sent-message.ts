@@ -1,12 +1,12 @@
 import { gunzipSync } from 'node:zlib';
 import {
   encodeProperties,
+  JobProperty,
   MessageProperty,
   PROPERTIES_BYTES_MAX,
   SysFlag,
   TRANSIENT_PROPERTY_PREFIX,
 } from '@ledgermq/protocol';
-import { JobProperty } from '@ledgermq/protocol/internal';
 import { producerGroupOf } from '../memberships.ts';
 import { bufferOf, messaging, msOf, topicOf } from '../fields.ts';
 import { CallError, Code } from '../status.ts';

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { isObject } from '@ledgermq/platform/internal';
+import { isObject } from '@ledgermq/platform';
 import { asJsonObject, jsonBoolean, jsonInteger } from '../../json/json-field.ts';
 import { parseFastjson } from '../../json/java-json.ts';
 import { encodeJavaJson } from '../../json/java-json-writer.ts';

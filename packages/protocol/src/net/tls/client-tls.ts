@@ -1,5 +1,5 @@
 import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';
-import { certificatesIn, pemOf, privateKeyIn, requirePair } from '@ledgermq/platform/internal';
+import { certificatesIn, pemOf, privateKeyIn, requirePair } from '@ledgermq/platform';
 import type { TlsConnector } from '../ports.ts';
 import { derived } from './derived.ts';
 import { connectionOptionsFor, nodeTlsConnector, type ConnectorOptions } from './node-tls-connector.ts';

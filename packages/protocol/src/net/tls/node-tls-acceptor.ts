@@ -1,8 +1,7 @@
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
-import type { Clock } from '@ledgermq/platform';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy, type Clock } from '@ledgermq/platform';
 import { TLS_HANDSHAKE } from '../../frame/frame.ts';
 import type { SocketPort, TlsAcceptEvents, TlsAcceptor } from '../ports.ts';
 import { HandshakeQueue } from './handshake-queue.ts';

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type SecureContext } from 'node:tls';
-import { joinHostPort } from '@ledgermq/platform/internal';
+import { joinHostPort } from '@ledgermq/platform';
 import { connectTcp, nodeNet } from '../node-net.ts';
 import type { SocketPort, TlsConnector, TlsDialing } from '../ports.ts';
 import { HandshakeQueue } from './handshake-queue.ts';

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { ledgermq } from '#generated/command.js';
-import { OFFSET_ELSEWHERE } from '@ledgermq/protocol/internal';
+import { OFFSET_ELSEWHERE } from '@ledgermq/protocol';
 import { KEY_HASH_BYTES, type RecordKey } from '../../entry-keys.ts';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { changedIf, RowTable, type Commands, type DecodedRow, type Pausing } from '../../table.ts';

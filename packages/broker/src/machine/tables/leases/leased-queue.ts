@@ -1,6 +1,5 @@
-import { isRetryTopic } from '@ledgermq/protocol';
+import { isRetryTopic, type LeaseReset } from '@ledgermq/protocol';
 import type { ledgermq } from '#generated/command.js';
-import type { LeaseReset } from '@ledgermq/protocol/internal';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { pairKey, splitPairKey } from '../../table.ts';
 import { FilterBacklogs, firstOf, type FilterBacklog } from './filter-backlogs.ts';

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { ownCopy } from '@ledgermq/platform/internal';
+import { ownCopy } from '@ledgermq/platform';
 import { NAME_END_BYTE, VALUE_END_BYTE } from '@ledgermq/protocol';
 
 interface WantedName {

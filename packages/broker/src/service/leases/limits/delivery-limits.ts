@@ -1,4 +1,4 @@
-import { limitsIn, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
+import { limitsIn, shareOf, type DividedLimits } from '@ledgermq/protocol';
 import type { CommandOf } from '../../../machine/command.ts';
 import { pairKey } from '../../../machine/table.ts';
 import { countHeld, visitHeld, type HeldScope } from '../../../machine/tables/leases/held-rows.ts';

@@ -1,4 +1,4 @@
-import { limitsIn, type LimitsInForce } from '@ledgermq/protocol/internal';
+import { limitsIn, type LimitsInForce } from '@ledgermq/protocol';
 import { visitHeld } from '../../../machine/tables/leases/held-rows.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
 import { hashOf } from '../../keys/key-cache.ts';

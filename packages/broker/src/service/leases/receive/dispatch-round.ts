@@ -1,5 +1,4 @@
-import { retryTopicOf, TopicPerm } from '@ledgermq/protocol';
-import { hasPriorities, lastLowestQueue } from '@ledgermq/protocol/internal';
+import { hasPriorities, lastLowestQueue, retryTopicOf, TopicPerm } from '@ledgermq/protocol';
 import type { Queue } from '../../../machine/tables/queues.ts';
 import type { Topic } from '../../../machine/tables/topics.ts';
 import type { MessageFilter } from '../../../replica/group-port.ts';

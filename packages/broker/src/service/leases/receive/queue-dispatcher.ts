@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { shapeKeeper } from '@ledgermq/platform/internal';
+import { shapeKeeper } from '@ledgermq/platform';
 import { MessageProperty, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
 import { CursorKind, cursorIdOf, type CursorName } from '../../../machine/tables/leases/key-cursors.ts';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';

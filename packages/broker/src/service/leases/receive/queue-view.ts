@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { shapeKeeper } from '@ledgermq/platform/internal';
+import { shapeKeeper } from '@ledgermq/platform';
 import { readRecord, recordQueueOffset, retryTopicOf, SystemTopic } from '@ledgermq/protocol';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import { purgedEnd } from '../../../machine/purge.ts';

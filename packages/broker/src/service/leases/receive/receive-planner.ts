@@ -1,4 +1,4 @@
-import { priorityFactorOf } from '@ledgermq/protocol/internal';
+import { priorityFactorOf } from '@ledgermq/protocol';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import { leaseByteRoom } from '../../common/held-bytes.ts';
 import { quotaOwnerOf } from '../../common/quota-owner.ts';

@@ -1,5 +1,4 @@
-import type { TimerHandle } from '@ledgermq/platform';
-import { nearBeat, shapeKeeper } from '@ledgermq/platform/internal';
+import { nearBeat, shapeKeeper, type TimerHandle } from '@ledgermq/platform';
 import { retryTopicOf } from '@ledgermq/protocol';
 import type { Command } from '../../../machine/command.ts';
 import { LeaseEnding } from '../../../machine/tables/leases/lease-table.ts';

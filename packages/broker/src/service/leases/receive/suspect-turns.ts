@@ -1,4 +1,4 @@
-import { TABLE_ROWS_MAX } from '@ledgermq/settings/internal';
+import { TABLE_ROWS_MAX } from '@ledgermq/settings';
 import { LRUCache } from 'lru-cache';
 import { pairKey } from '../../../machine/table.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';

@@ -1,5 +1,4 @@
-import { MOVED_MAX } from '@ledgermq/protocol/internal';
-import { retryTopicOf } from '@ledgermq/protocol';
+import { MOVED_MAX, retryTopicOf } from '@ledgermq/protocol';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
 import { all, type Operation } from '../../common/operation.ts';

@@ -1,5 +1,4 @@
-import { retryTopicOf } from '@ledgermq/protocol';
-import type { StepOutput } from '@ledgermq/protocol/internal';
+import { retryTopicOf, type StepOutput } from '@ledgermq/protocol';
 import { LeaseEnding } from '../../../machine/tables/leases/lease-table.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
 import type { SendOutcome } from '../../../replica/outcome.ts';

@@ -1,5 +1,10 @@
-import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
-import { filterWaitMsOf, reserveTimeMs, type ToldFilter } from '@ledgermq/protocol/internal';
+import {
+  ExpressionType,
+  filterWaitMsOf,
+  reserveTimeMs,
+  SUBSCRIBE_ALL,
+  type ToldFilter,
+} from '@ledgermq/protocol';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import { pairKey } from '../../../machine/table.ts';
 import { firstOf } from '../../../machine/tables/leases/filter-backlogs.ts';

@@ -1,7 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { encodeHostAddress } from '@ledgermq/protocol';
-import type { HostAddress } from '@ledgermq/protocol';
-import { splitHostPort } from '@ledgermq/protocol/internal';
+import { encodeHostAddress, splitHostPort, type HostAddress } from '@ledgermq/protocol';
 import type { Caller, CallerConnection } from '../../common/caller.ts';
 
 const UNKNOWN_HOST: HostAddress = encodeHostAddress('0.0.0.0', 0);

@@ -1,9 +1,13 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { MessageProperty, SysFlag, isSystemTopic } from '@ledgermq/protocol';
-import type { RecordSpec } from '@ledgermq/protocol';
-import { GRPC_SENDER_PREFIX } from '@ledgermq/protocol/internal';
+import {
+  GRPC_SENDER_PREFIX,
+  isSystemTopic,
+  MessageProperty,
+  SysFlag,
+  type RecordSpec,
+} from '@ledgermq/protocol';
 import { AnswerConfirmations } from './answer-confirmations.ts';
 import { memoryPlanOf } from '../../../config/memory-plan.ts';
 import type { SharedProducerIds } from '../../clients/shared-producer-ids.ts';

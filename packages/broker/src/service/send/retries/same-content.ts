@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { SysFlag, type MessageRecord, type RecordSpec } from '@ledgermq/protocol';
-import { DeadLetterFailure } from '@ledgermq/protocol/internal';
+import { DeadLetterFailure, SysFlag, type MessageRecord, type RecordSpec } from '@ledgermq/protocol';
 
 /** Flags that describe the record format and not the message. */
 const WRITER_FLAGS = SysFlag.BORN_HOST_V6 | SysFlag.STORE_HOST_V6;

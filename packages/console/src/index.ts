@@ -1,4 +1,3 @@
-// For the command line; may change in any release.
 export type { ProcessTable, Supervisor } from './callers/local-nodes.ts';
 export { NodeProcesses } from './callers/node-processes.ts';
 export { protobufTypes } from './display/protobuf.ts';

@@ -1,5 +1,11 @@
-// For the other packages of LedgerMQ; may change in any release.
 export { addClientMetrics, addRefusalMetric, type ClientMemory } from './client-metrics.ts';
 export { serveMetrics } from './metrics-server.ts';
 export { addProcessMetrics, addThreadMetrics } from './process-metrics.ts';
-export * from './sampled-metrics.ts';
+export {
+  PAGE_PAUSE_MS,
+  SampledMetrics,
+  type Labels,
+  type Samples,
+  type MetricsClock,
+  type PagePart,
+} from './sampled-metrics.ts';

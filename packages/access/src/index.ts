@@ -1,4 +1,3 @@
-// For the other packages of LedgerMQ; may change in any release.
 export { isAdministrative } from './audit/administrative.ts';
 export { AuditLog, type Attempt, type AuditLines, type Change } from './audit/audit-log.ts';
 export { RecentChanges, type KeptChanges } from './audit/recent-changes.ts';
@@ -15,21 +14,12 @@ export {
 export { CredentialKeys } from './directory/credential-keys.ts';
 export { unreadableUsers } from './directory/record-contents.ts';
 export { decodeRecordPage, encodeRecordPage, type RecordPage } from './directory/record-pages.ts';
-export type { UserChange, UserUpdate } from './directory/user-change.ts';
-export type { DirectoryChange, UserDirectory } from './directory/user-directory.ts';
+export type { UserChange } from './directory/user-change.ts';
+export type { UserDirectory } from './directory/user-directory.ts';
 export { newsFor, type UserRecord } from './directory/user-record.ts';
 export { UserRecords, type RecordFeed } from './directory/user-records.ts';
 export { UserStore, type InitialUser } from './directory/user-store.ts';
 export { AccessError } from './errors.ts';
-export { Action, actionNames, parseActions, type ActionName, type Actions } from './policy/action.ts';
-export { decide } from './policy/decide.ts';
-export { accessLimits } from './policy/limits.ts';
-export { entryText, parsePolicyType, policyEntry, type PolicyEntry } from './policy/policy-entry.ts';
-export { parsePattern, parseResource, patternText, resourceText } from './policy/resource.ts';
-export type { Resource, ResourceType } from './policy/resource.ts';
-export type { Decision } from './policy/rules.ts';
-export { checkSecret, checkUserName, createUser, QUOTA_NAMES } from './policy/user.ts';
-export type { Quota, User, UserStatus, UserType } from './policy/user.ts';
 export {
   actionsOf,
   demandsOf,
@@ -41,3 +31,9 @@ export {
 export { responseTo, type Denial, type Refusals, type RefusedRequest } from './guard/denial.ts';
 export { ANONYMOUS, Guard, UNCHECKED, type Sender } from './guard/guard.ts';
 export { RefusalLog } from './guard/refusal-log.ts';
+export { Action, actionNames, parseActions } from './policy/action.ts';
+export { decide } from './policy/decide.ts';
+export { entryText, parsePolicyType, policyEntry, type PolicyEntry } from './policy/policy-entry.ts';
+export { parsePattern, parseResource, patternText, resourceText } from './policy/resource.ts';
+export type { Decision } from './policy/rules.ts';
+export { checkSecret, checkUserName, createUser, QUOTA_NAMES, type Quota, type User } from './policy/user.ts';

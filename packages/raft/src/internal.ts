@@ -1,1 +1,0 @@
-// What only other LedgerMQ packages need. Any release may change it.
