@@ -65,6 +65,7 @@ export {
   type BrokerState,
   type SetAsideMessage,
 } from './admin/replicas/replica-states.ts';
+export { releaseGap } from './admin/replicas/upgrade-state.ts';
 export { throughRetirement } from './admin/through-retirement.ts';
 export {
   GUARD_PATIENCE_MS,

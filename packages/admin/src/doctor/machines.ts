@@ -91,11 +91,12 @@ function usageInBytes(free: number, limit: number): HighUsage | null {
 }
 
 /** Any member can become master, so a setting that differs among them changes with an election. */
-export function checkSettings({ reports }: BrokerFacts): Finding[] {
+export function checkSettings({ state, reports }: BrokerFacts): Finding[] {
+  const releases = new Map(state.replicas.map(({ nodeId, release }) => [nodeId, release]));
   const names = Object.keys(reports[0]?.settings ?? {});
   return names.flatMap((name): Finding[] => {
     const values = Map.groupBy(
-      reports.filter(({ settings }) => isCompared(name, settings[name])),
+      reports.filter(({ nodeId, settings }) => isCompared(name, settings[name], releases.get(nodeId))),
       ({ settings }) => settings[name] ?? '',
     );
     if (values.size <= 1) return [];

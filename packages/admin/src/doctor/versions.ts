@@ -1,10 +1,13 @@
-import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
+import { ledgermq, releaseGap, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
 import { listed } from '@ledgermq/platform';
 import { type Finding } from './finding.ts';
 
 export function checkVersions({ brokerName, clusterVersion, replicas }: BrokerState): Finding[] {
-  if (clusterVersion === null) return [];
   const members = replicas.filter(({ role }) => role !== 'none');
+  const gap = releaseGap(members);
+  if (gap !== null)
+    return [{ severity: 'critical', check: 'release', subject: brokerName, ...gap, command: null }];
+  if (clusterVersion === null) return [];
   const outdated = members.filter((one) => (one.supportedClusterVersion ?? clusterVersion) < clusterVersion);
   if (outdated.length > 0) {
     const cause = `the release of ${idsOf(outdated)} is too old for cluster version ${clusterVersion}`;

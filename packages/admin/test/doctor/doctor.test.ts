@@ -368,6 +368,13 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     replicas({ all: { clusterVersion: '2' } }),
     /^warning cluster-version a: .* ledgermq upgrade finalize$/,
   ],
+  'one node of a release before 0.5.0 was upgraded alone': [
+    replicas({
+      all: { clusterVersion: '6', supportedClusterVersion: '6' },
+      n1: { supportedClusterVersion: '7' },
+    }),
+    /^critical release a: the release of n2, n3 is older than 0\.5\.0/,
+  ],
   'a node is too old': [
     replicas({ n3: { supportedClusterVersion: '2' } }),
     /^warning cluster-version a: .* n3 is too old/,
@@ -411,6 +418,15 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
   'one node would finalize an upgrade by itself': [
     nodes({ all: { settings: { upgradeSettleMs: '0' } }, n3: { settings: { upgradeSettleMs: '600000' } } }),
     /^warning settings upgradeSettleMs: .* 0 on n1, n2; 600000 on n3/,
+  ],
+  'an upgrade from 0.5.0 has changed a default': [
+    broker({
+      state: state({ all: { release: '0.5.0' } }),
+      reports: reports({
+        all: { settings: { transactionCheckMax: '15' } },
+        n1: { settings: { transactionCheckMax: '0' } },
+      }),
+    }),
   ],
   'only one release has a setting': [nodes({ n1: { settings: { novel: '1' } } })],
   'the ports are open': [

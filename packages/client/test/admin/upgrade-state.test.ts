@@ -15,4 +15,6 @@ test('status names the next step of an upgrade', (t) => {
   t.regex(warnings(2, 3, 3, 3).join(), /ledgermq upgrade finalize/);
   t.deepEqual(warnings(3, 3, 3, null), []);
   t.deepEqual(warnings(3, 3, 2, 3), ['upgrade n2: too old for cluster version 3']);
+  t.regex(warnings(6, 7, 6, null).join(), /^the release of n2 is older than 0\.5\.0.*: stop all nodes/);
+  t.deepEqual(warnings(7, 8, 7, 7), ['cluster version 8 waits for the upgrade of n2, n3']);
 });
