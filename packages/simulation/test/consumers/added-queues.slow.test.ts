@@ -2,6 +2,7 @@ import test from 'ava';
 import { Applications } from './applications.ts';
 import { consumers } from './consumer-programs.ts';
 
+const FROM_LAST = { consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET' } as const;
 const GROWTHS = [
   ['more queues', 2],
   ['a new broker group', 1],
@@ -13,7 +14,7 @@ for (const name of ['push consumers', 'lite pull consumers that commit'] as cons
       `${name} that were stopped on an empty topic get all messages after it got ${growth}`,
       async (t) => {
         const handled: string[] = [];
-        const consumer = consumers[name](async (body) => void handled.push(body));
+        const consumer = consumers[name](async (body) => void handled.push(body), FROM_LAST);
         await Applications.run(queues, async (apps) => {
           await apps.stop(await apps.start(consumer));
           await apps.growTopic(4);
@@ -31,7 +32,7 @@ test.serial(
   'the members of a new group skip the stored messages of all queues, whenever each starts',
   async (t) => {
     const handled: string[] = [];
-    const consumer = consumers['push consumers'](async (body) => void handled.push(body));
+    const consumer = consumers['push consumers'](async (body) => void handled.push(body), FROM_LAST);
     await Applications.run(8, async (apps) => {
       await apps.send(40);
       for (let i = 0; i < 4; i += 1) {
