@@ -66,9 +66,10 @@ test.serial('a rate is reached while delayed messages keep the other queues of i
     await shop.admin.ensureGroup('billing', { limits: { orders: { rate: { count: 12, period: 1_000 } } } });
     await shop.send('orders', 60);
     await shop.admin.ensureTopic('orders', ONE);
-    await shop.send('orders', 300);
+    await shop.send('orders', 400);
     const { starts } = await work(shop, 0);
-    await shop.until('all have begun', () => starts.length === 360);
+    await shop.until('all have begun', () => starts.length === 460);
+    // Before any broker group runs dry: the shares of the others then grow, and each pauses for a second so as not to exceed the rate.
     const perSecond = (1_000 * 200) / ((starts[359] as number) - (starts[159] as number));
     t.true(perSecond >= 0.9 * 12, `${perSecond} per second`);
     t.true(starts.every((at, i) => (starts[i + 12] ?? Infinity) - at >= 1_000));
