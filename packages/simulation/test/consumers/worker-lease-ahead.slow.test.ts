@@ -11,6 +11,8 @@ interface Layout {
   readonly groups: number;
   readonly nodesMs: number;
   readonly workerMs: number;
+  /** Default: 2. */
+  readonly groupThreads?: number;
 }
 
 const NEAR: Layout = { groups: 1, nodesMs: 2, workerMs: 0 };
@@ -27,7 +29,7 @@ interface Site {
 const job: Handler = (_, { sleep }) => sleep(JOB_MS);
 
 function inLayout(
-  { groups, nodesMs, workerMs }: Layout,
+  { groups, nodesMs, workerMs, groupThreads = 2 }: Layout,
   scenario: (site: Site) => Promise<void>,
 ): Promise<void> {
   const run = (apps: Applications): Promise<void> => {
@@ -51,7 +53,13 @@ function inLayout(
         ),
     });
   };
-  return Applications.run(3, run, 3, { groups, latencyMs: 0.5, latencyTail: 0, splitChance: 0 });
+  return Applications.run(3, run, 3, {
+    groups,
+    groupThreads,
+    latencyMs: 0.5,
+    latencyTail: 0,
+    splitChance: 0,
+  });
 }
 
 function countsOf({ calls, workers }: Team, from = 0): number[] {
@@ -95,7 +103,8 @@ for (const layout of [NEAR, FAR]) {
   const troubles: Record<string, Handler> = { hang: never, 'become slow': (_, { sleep }) => sleep(700) };
   for (const [trouble, handler] of Object.entries(troubles)) {
     test.serial(title(`a free worker gets what was leased ahead for handlers that ${trouble}`), (t) =>
-      inLayout(layout, async ({ apps, team, add, send }) => {
+      // A simulated thread stalls at random, for longer than the round trips that are counted here.
+      inLayout({ ...layout, groupThreads: 1 }, async ({ apps, team, add, send }) => {
         await send(400);
         await add((...args) => (team.calls.length > 300 ? handler : job)(...args), { grace: 0 });
         await add(job, { concurrency: 200 });
