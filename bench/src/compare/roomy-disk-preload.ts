@@ -13,7 +13,7 @@ const { statfsSync } = fs;
 function roomyStatfs(...args: Parameters<typeof statfsSync>): ReturnType<typeof statfsSync> {
   const stats = statfsSync(...args);
   if (typeof stats.blocks !== 'number') return stats;
-  const { bsize, frsize = bsize, blocks, bfree, bavail } = stats as StatsFs & { readonly frsize?: number };
+  const { frsize, blocks, bfree, bavail } = stats as StatsFs;
   const size = Math.max(2 * bavail, Math.ceil(SIZE_BYTES_MIN / frsize));
   return Object.assign(stats, { blocks: Math.min(blocks, size + bfree - bavail) });
 }

@@ -8,7 +8,7 @@ import { startOneNode } from './one-node.ts';
 
 let cluster: TestCluster;
 test.before(async () => {
-  cluster = await startOneNode({ store: { keyIndex: { enabled: false, filesMax: 8 } } });
+  cluster = await startOneNode({ store: { keyIndex: { enabled: false } } });
 });
 test.after.always(() => cluster.stop());
 

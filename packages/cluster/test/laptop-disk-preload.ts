@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 
 const BLOCK_BYTES = 4096;
 const free = Number(new URL(import.meta.url).search.slice(1)) * 256;
-const stats = { bsize: BLOCK_BYTES, blocks: (240 * 2 ** 30) / BLOCK_BYTES, bfree: free, bavail: free };
+const stats = { frsize: BLOCK_BYTES, blocks: (240 * 2 ** 30) / BLOCK_BYTES, bfree: free, bavail: free };
 
 Object.assign(fs, { statfsSync: () => stats });
 syncBuiltinESMExports();
