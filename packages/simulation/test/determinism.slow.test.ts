@@ -9,9 +9,9 @@ const OPTIONS = { virtualMs: 12_000, parameters: { liveness: null } };
 const SEEDS = [1, 9];
 
 test('a seed gives the same run twice in one process, and in another process', async (t) => {
-  const index = fileURLToPath(new URL('../src/index.js', import.meta.url));
+  const scenario = fileURLToPath(new URL('../src/scenarios/elected.js', import.meta.url));
   const program =
-    `const { runSeed } = await import(${JSON.stringify(index)});` +
+    `const { runSeed } = await import(${JSON.stringify(scenario)});` +
     `for (const seed of ${JSON.stringify(SEEDS)})` +
     `  console.log((await runSeed(seed, ${JSON.stringify(OPTIONS)})).traceHash);`;
   const elsewhere = promisify(execFile)(process.execPath, ['--input-type=module', '-e', program]);
