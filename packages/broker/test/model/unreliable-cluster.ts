@@ -62,7 +62,12 @@ export class UnreliableCluster {
   }
 
   static async start(retained: number, fixedMaster: boolean): Promise<UnreliableCluster> {
-    const settings = { transactionTimeOut: TRANSACTION_TIMEOUT_MS, transactionCheckInterval: 1_000 };
+    const settings = {
+      transactionTimeOut: TRANSACTION_TIMEOUT_MS,
+      transactionCheckInterval: 1_000,
+      // By default the 16th check comes after ten minutes, when a story has ended.
+      transactionCheckMax: 15,
+    };
     let asked = 0;
     const siblings = {
       mayHavePredecessor: () => false,
