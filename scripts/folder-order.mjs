@@ -59,7 +59,7 @@ const ORDER = {
     'peers',
   ],
   client: ['admin', 'leases', 'producer', 'consumer', 'health', 'trace', 'message', 'network', 'options'],
-  'client/admin': ['explain', 'dead-letters', 'groups', 'messages', 'topics', 'replicas'],
+  'client/admin': ['timeline', 'explain', 'dead-letters', 'groups', 'messages', 'topics', 'replicas'],
   settings: ['rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],
   gateway: ['grpc', 'relay', 'members'],

@@ -89,3 +89,9 @@ export {
   TlsException,
 } from './errors.ts';
 export type { MQErrorCode, MQErrorDetails, SendAttempt, SendOutcome } from './errors.ts';
+export type {
+  Timeline,
+  TimelineGroup,
+  TimelineMessage,
+  TimelineOptions,
+} from './admin/timeline/timeline-types.ts';
