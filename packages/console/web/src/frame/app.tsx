@@ -6,6 +6,7 @@ import { locate, useRoute } from '../data/route.ts';
 import { SessionContext } from '../data/session.ts';
 import { useResource } from '../data/use-resource.ts';
 import { useWatching, WatchContext } from '../data/watch.ts';
+import { DialogHost } from '../parts/dialog.tsx';
 import { Empty, Failure, Loading } from '../parts/notices.tsx';
 import { Announcement } from './announcement.tsx';
 import { Navigation } from './navigation.tsx';
@@ -17,7 +18,7 @@ import { StateSentence } from './state-sentence.tsx';
 /** Keeps the frame usable when a view has a bug. */
 function View({ path }: { readonly path: readonly string[] }): VNode {
   const [error] = useErrorBoundary(reportError) as [unknown, unknown];
-  if (error === undefined) return viewOf(path);
+  if (error === undefined) return <DialogHost>{viewOf(path)}</DialogHost>;
   return <Empty title="This view has failed">The browser's developer tools show the error.</Empty>;
 }
 
