@@ -438,15 +438,7 @@ export {
   type KeyProgress,
   type KeyWait,
 } from './headers/extensions/key-layout.ts';
-export {
-  RESET_TARGETS_MAX,
-  encodeResetTargets,
-  decodeResetTargets,
-  encodeLeaseResets,
-  decodeLeaseResets,
-  type ResetTarget,
-  type LeaseReset,
-} from './headers/extensions/lease-reset.ts';
+export * from './headers/extensions/lease-reset.ts';
 export {
   ENTRY_RECORDS_MAX,
   CLIENTS_FOUND_MAX,
@@ -887,3 +879,4 @@ export {
   topicListPart,
 } from './value/name-list.ts';
 export { decodePropertiesText, decodeSettingChanges, encodePropertiesText } from './value/properties-text.ts';
+export * from './headers/extensions/copies.ts';

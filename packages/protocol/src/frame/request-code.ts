@@ -212,6 +212,10 @@ export const RequestCode = {
   LEDGERMQ_LOCK_TOPICS: 32_211,
   /** LedgerMQ only: deletes single dead letters; see delete-letters.ts. */
   LEDGERMQ_DELETE_LETTERS: 32_150,
+  /** LedgerMQ only: stores copies of messages in one log entry, and marks their dead letters as resent; see copies.ts. */
+  LEDGERMQ_STORE_COPIES: 32_153,
+  /** LedgerMQ only: when dead letters were resent. */
+  LEDGERMQ_GET_RESENT: 32_154,
   /** LedgerMQ only: the position at which a topic can be purged, and how far its last purge has got; see purge.ts. */
   LEDGERMQ_GET_PURGE: 32_151,
   /** LedgerMQ only: removes the messages of a topic that precede such a position. */
@@ -250,6 +254,8 @@ export const RequestCode = {
   LEDGERMQ_GET_TOPIC_TRAFFIC: 32_203,
   /** That of `consumerGroup`, in `topic` or in all its topics. */
   LEDGERMQ_GET_GROUP_TRAFFIC: 32_204,
+  /** LedgerMQ only: the messages of all topics with a key, or that were emitted from some inputs; see find-messages.ts. */
+  LEDGERMQ_FIND_MESSAGES: 32_205,
   /** A new broker group reads a page of the consumer groups of an older one. */
   LEDGERMQ_INHERIT_GROUPS: 32_250,
   /** Creates, changes, pauses or resumes a schedule. */
