@@ -32,6 +32,8 @@ export const Since = {
   KEEPS_UNFINISHED: 8,
   /** A consumer group remembers that its members have different filters. */
   FILTER_DIFFERENCES: 8,
+  /** The rows of a retry topic have sharding keys, and its queues have cursors and backlogs. */
+  ORDERED_COPIES: 8,
   /** A lease that ends in a dead letter leaves a receipt, so that a repeated settlement gets the first answer. */
   LETTER_RECEIPTS: 8,
   /** Copies are stored in bulk, and a resent dead letter has a mark. */
