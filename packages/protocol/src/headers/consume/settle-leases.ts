@@ -3,7 +3,7 @@ import { ProtocolError } from '../../errors.ts';
 import { failureText } from '../../message/dead-letter-failure.ts';
 import type { Lease } from '../../message/lease-handle.ts';
 import { declareHeader, OPTIONAL_INT, TEXT } from '../../value/declared-header.ts';
-import type { ExtFields } from '../../value/field.ts';
+import { readOptionalLong, type ExtFields } from '../../value/field.ts';
 import { readInt32, readInt64, writeInt32, writeInt64 } from '../../value/int64.ts';
 
 /** The most leases in one request. */
@@ -15,7 +15,25 @@ export interface SettleHeader {
   readonly topic: string;
   /** Retries after which a `retry` makes the message a dead letter; null for the limit of the group. */
   readonly maxReconsumeTimes: number | null;
+  /**
+   * Pauses the group in the topic for this time, up to `THROTTLE_MS_MAX`. The request may have no settlements. Each `release` with a delay
+   * in it is that of a throttled message, so a broker that does not know this field neither counts nor acknowledges one.
+   */
+  readonly throttleMs?: number | undefined;
 }
+
+/** The longest pause that a consumer can ask for, ms. */
+export const THROTTLE_MS_MAX = 3_600_000;
+/** The pause after a throttle without a usable time, ms. */
+const THROTTLE_MS_DEFAULT = 1_000;
+
+/** The pause for the time that an application has asked for. A missing `Retry-After` header gives 0 or NaN, and must not cause a busy loop. */
+export function throttleMsOf(asked: number | null | undefined): number {
+  return (asked ?? 0) > 0 ? Math.min(Math.ceil(asked as number), THROTTLE_MS_MAX) : THROTTLE_MS_DEFAULT;
+}
+
+/** A field of the responses to receives and settlements while the group is throttled in the topic: the time that is left, ms. */
+export const THROTTLED_MS = 'throttledMs';
 
 /**
  * A further field of the request, with a client id. All leases are `stale` unless that client waits for messages of the topic, or has done
@@ -58,19 +76,28 @@ const RESULTS = ['done', 'dead-letter', 'stale'] as const;
 
 /**
  * - `done`: also if an earlier request has had the same effect.
- * - `dead-letter`: this request has made the message a dead letter. A repetition says `done`.
+ * - `dead-letter`: the lease has ended in a dead letter, by this request or an earlier copy of it.
  * - `stale`: the lease has ended, and nothing was changed. Another consumer may have the message.
  */
 export type SettleResult = (typeof RESULTS)[number];
 
-const SETTLE_HEADER = declareHeader<SettleHeader>({
+const SETTLE_HEADER = declareHeader<Omit<SettleHeader, 'throttleMs'>>({
   consumerGroup: TEXT,
   topic: TEXT,
   maxReconsumeTimes: OPTIONAL_INT,
 });
 /** @throws ProtocolError HEADER_INVALID */
-export const decodeSettleHeader: (ext: ExtFields) => SettleHeader = SETTLE_HEADER.decode;
-export const encodeSettleHeader: (header: SettleHeader) => Record<string, string> = SETTLE_HEADER.encode;
+export function decodeSettleHeader(ext: ExtFields): SettleHeader {
+  const header = SETTLE_HEADER.decode(ext);
+  const throttleMs = readOptionalLong(ext, 'throttleMs');
+  return throttleMs === null ? header : { ...header, throttleMs: throttleMsOf(throttleMs) };
+}
+
+export function encodeSettleHeader(header: SettleHeader): Record<string, string> {
+  const ext = SETTLE_HEADER.encode(header);
+  if (header.throttleMs !== undefined) ext['throttleMs'] = String(header.throttleMs);
+  return ext;
+}
 
 /*
  * The body of the request has for each lease:

@@ -177,6 +177,18 @@ export interface QueueLeases {
   readonly setAside?: number;
   /** The filters without a member for which messages wait; absent if there are none. */
   readonly absentFilters?: readonly string[];
+  /** The same in all queues of a topic. Absent unless the group is paused there, or has messages that keep being throttled. */
+  readonly throttle?: ThrottleState;
+}
+
+/** How the handlers of a group have throttled it in one topic, as far as the present master knows. Times in ms. */
+export interface ThrottleState {
+  /** The rest of the present pause; 0 if there is none. */
+  readonly leftMs: number;
+  /** For how long no message has succeeded or failed; 0 unless there were several pauses in that time. */
+  readonly fruitlessMs: number;
+  /** For how long one message has been throttled at every delivery; 0 unless that has happened many times. */
+  readonly repeatedMs: number;
 }
 
 /** The response to LEDGERMQ_LIST_TRANSACTIONS. It lists the open transactions or, with the field `abandoned`, the abandoned ones. */
@@ -272,6 +284,7 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the
           deletedBehindKey: optional(natural),
           setAside: optional(natural),
           absentFilters: optional(list(text)),
+          throttle: optional(object({ leftMs: natural, fruitlessMs: natural, repeatedMs: natural })),
         }),
       ),
     }),

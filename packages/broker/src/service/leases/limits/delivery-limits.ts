@@ -8,6 +8,7 @@ import { hashOf } from '../../keys/key-cache.ts';
 import { dueAt } from '../verdict.ts';
 import type { JobPlacement } from '../../topics/job-placement.ts';
 import { Pace, type RateShare } from './pace.ts';
+import { Throttles, type Restriction } from './throttles.ts';
 
 /** The expired leases that one round releases at most. */
 const RELEASED_MAX = 1_024;
@@ -30,7 +31,11 @@ export interface Allowance {
    * because their consumers could still extend them.
    */
   readonly expired: readonly SettledQueue[];
+  /** Absent unless a throttled message may have to let the others go first. */
+  readonly yields?: Restriction['yields'];
 }
+
+const UNLIMITED: Allowance = { count: Infinity, againAt: Infinity, limit: null, expired: [] };
 
 /**
  * The source of this broker group's share in the limits while a topic moves. `limitsNow` returns null if the
@@ -42,7 +47,7 @@ export interface PresentLimits {
 
 /**
  * Limits how many messages of a topic a consumer group has at once (its concurrency), and how many it gets
- * per period (its rate).
+ * per period (its rate). While a handler has throttled the group, it gets none.
  *
  * Each broker group applies its own share of a limit, so that no delivery waits for another broker group. The
  * concurrency is counted from the rows of the lease table, and therefore holds across a failover. The rate is
@@ -50,6 +55,7 @@ export interface PresentLimits {
  * docs/decisions/0085-limits-of-consumer-groups.md.
  */
 export class DeliveryLimits {
+  readonly throttles: Throttles;
   readonly #context: ServiceContext;
   readonly #moving: PresentLimits;
   readonly #placement: Pick<JobPlacement, 'use'>;
@@ -61,6 +67,7 @@ export class DeliveryLimits {
   #masterSince: number;
 
   constructor(context: ServiceContext, moving: PresentLimits, placement: Pick<JobPlacement, 'use'>) {
+    this.throttles = new Throttles(context.replica);
     this.#placement = placement;
     this.#moving = moving;
     this.#context = context;
@@ -68,13 +75,23 @@ export class DeliveryLimits {
   }
 
   becameMaster(): void {
+    this.throttles.clear();
     this.#paces.clear();
     this.#lentRates.clear();
     this.#masterSince = this.#context.clock.monotonic();
   }
 
-  /** What the limits allow in the next round. Null if the group has no limits in the topic. */
+  /** What the next round may hand out. Null if the group has no limits in the topic, and is not throttled there. */
   allowance(group: string, topic: string): Allowance | null {
+    const limited = this.#limited(group, topic);
+    const restriction = this.throttles.restriction(group, topic);
+    if (restriction === null) return limited;
+    const { isPaused, againAt, yields } = restriction;
+    const base = limited ?? UNLIMITED;
+    return { ...base, count: isPaused ? 0 : base.count, againAt: Math.min(base.againAt, againAt), yields };
+  }
+
+  #limited(group: string, topic: string): Allowance | null {
     const { replica } = this.#context;
     const stored = limitsIn(replica.groups.get(group), topic);
     if (stored === null) return null;
@@ -108,8 +125,9 @@ export class DeliveryLimits {
     return { ...concurrent, count, againAt: Math.min(concurrent.againAt, allowedAt) };
   }
 
-  /** Counts dispatched messages towards the group's rate. */
+  /** Notes how many messages a receive has got, and counts them towards the group's rate. */
   delivered(group: string, topic: string, count: number): void {
+    this.throttles.delivered(group, topic, count);
     const rate = this.#rateOf(group, topic);
     if (rate !== null && count > 0)
       this.#paceOf(group, topic).delivered(rate, this.#context.clock.monotonic(), count);
@@ -150,8 +168,7 @@ export class DeliveryLimits {
   }
 
   #withinConcurrency(scope: HeldScope, limits: DividedLimits): Allowance {
-    if (limits.concurrency === undefined)
-      return { count: Infinity, againAt: Infinity, limit: null, expired: [] };
+    if (limits.concurrency === undefined) return UNLIMITED;
     const { tables, timers } = this.#context.replica;
     const heldMax = shareOf(limits.concurrency, limits);
     const count = Math.max(0, heldMax - countHeld(tables.leases, scope));

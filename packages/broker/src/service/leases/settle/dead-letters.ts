@@ -27,6 +27,7 @@ import { countFailure } from '../../send/send-counting.ts';
 import { announcedChange } from '../../topics/announced-change.ts';
 import { OWN_CONNECTION, type LeaseParts } from '../lease-parts.ts';
 import { endsUnsettled } from '../verdict.ts';
+import { EarlierErrors } from './earlier-errors.ts';
 import { discardCommand, removeLost } from './lost-leases.ts';
 
 /** One delivery of a message to a group: its queue, its offset and its lease id. */
@@ -59,6 +60,7 @@ const RETRY_MS = 1_000;
  * does both, and has no effect unless the message still has the given lease.
  */
 export class LeasedLetters {
+  readonly errors: EarlierErrors = new EarlierErrors();
   readonly #context: ServiceContext;
   readonly #parts: LeaseParts;
   /** The callbacks that wait for the creation of each dead letter topic. */
