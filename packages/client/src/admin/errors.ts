@@ -51,7 +51,10 @@ export function groupsAreDown(text: string, brokerNames: readonly string[]): NoR
 }
 
 /** The error for a response that is no success. */
-export function refusalBy(brokerName: string, { code, remark }: RemotingCommand): MQBrokerException {
+export function refusalBy(
+  brokerName: string,
+  { code, remark }: Pick<RemotingCommand, 'code' | 'remark'>,
+): MQBrokerException {
   const outcome = remark?.startsWith('[UNKNOWN_OUTCOME]') === true ? 'unknown' : 'rejected';
   const text = `${brokerName}: ${remark ?? `response code ${code}`}`;
   return withReason(new MQBrokerException(text, { outcome, responseCode: code }), reasonInRemark(remark));

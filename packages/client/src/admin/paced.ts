@@ -3,7 +3,7 @@ import { sleep, type Clock } from '@ledgermq/platform';
 /** Yields at most `rate` items per second for which `counts` is true, evenly spaced. Other items are not delayed. */
 export async function* paced<Item>(
   clock: Clock,
-  items: AsyncIterable<Item>,
+  items: AsyncIterable<Item> | Iterable<Item>,
   rate: number | undefined,
   counts: (item: Item) => boolean,
 ): AsyncGenerator<Item> {

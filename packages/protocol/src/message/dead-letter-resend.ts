@@ -5,6 +5,8 @@ export const DeadLetterResend = {
    * exhausted its attempts and becomes a dead letter.
    */
   PRODUCER_GROUP: 'ledgermq_dlq_resend',
-  /** Property with the id of the dead letter, by which a second resend is recognised. */
+  /** Property with the id of the dead letter. Where letters get no mark, a second resend is recognised by it. */
   LETTER_ID: 'DLQ_RESENT_ID',
+  /** Property with the value `true` if an operator has replaced the body. It stays with that body through retries and further resends. */
+  CORRECTED: 'DLQ_CORRECTED',
 } as const;

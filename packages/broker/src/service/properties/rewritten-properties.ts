@@ -34,6 +34,7 @@ const ADDED_LATER: readonly (readonly [name: string, valueBytesMax: number])[] =
   [MessageProperty.DLQ_ORIGIN_TOPIC, TOPIC_LENGTH_MAX],
   [MessageProperty.DLQ_ORIGIN_MESSAGE_ID, MESSAGE_ID_BYTES_MAX],
   [DeadLetterResend.LETTER_ID, MESSAGE_ID_BYTES_MAX],
+  [DeadLetterResend.CORRECTED, 'true'.length],
   [MessageProperty.MIN_OFFSET, LONG_BYTES_MAX],
   [MessageProperty.MAX_OFFSET, LONG_BYTES_MAX],
   [MessageProperty.CONSUME_START_TIMESTAMP, LONG_BYTES_MAX],

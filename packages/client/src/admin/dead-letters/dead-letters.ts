@@ -13,16 +13,15 @@ import {
   type MessageQueue,
 } from '@ledgermq/protocol';
 import { AccessDeniedException } from '../../network/access-denied.ts';
-import { MQError } from '../../errors.ts';
+import type { MQError } from '../../errors.ts';
 import { queueKey } from '../../network/message-queue.ts';
 import { brokersOf, ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
 import { concurrently, mapConcurrently, onEach } from '../concurrently.ts';
 import { NotFoundError, notPossible, refusalBy } from '../errors.ts';
 import { meets, type LetterFilter } from './letter-filter.ts';
 import { originRefusal } from './letter-origin.ts';
-import { LetterSender } from './letter-sender.ts';
+import { CopySender, type Copy, type CopyOutcome } from '../messages/copy-sender.ts';
 import { FOUND_MAX, type Messages } from '../messages/messages.ts';
-import { paced } from '../paced.ts';
 import type { QueueRange, ReadOptions } from '../messages/queue-reader.ts';
 import { ResendLock } from './resend-lock.ts';
 import { originTopicOf, type StoredMessage } from '../messages/stored-message.ts';
@@ -191,30 +190,29 @@ export class DeadLetters {
     selection: LetterSelection,
     options: ResendOptions,
   ): AsyncGenerator<ResendResult> {
-    const { rate, toTopic, force, dryRun, body } = options;
+    const { rate, toTopic, force, dryRun } = options;
     const places = queues.map(({ queue }) => queue);
     if (!force) await this.#requireKeyIndex(group, brokersOf(places));
     const lock = dryRun ? null : await ResendLock.take(this.#cluster, places);
     try {
       const letters = this.select(group, queues, selection);
       const checked = concurrently(letters, AT_ONCE, (letter) => this.#check(letter, group, options));
-      const due = paced(this.#cluster.ports.clock, checked, rate, ({ resent }) => resent === null && !dryRun);
-      const sender = new LetterSender(this.#cluster, group, toTopic, lock);
-      yield* concurrently(due, AT_ONCE, async ({ letter, resent, refusal }): Promise<ResendResult> => {
-        // A lost lock ends the run here. The sender stops the letters that are already waiting.
-        lock?.check();
-        if (resent !== null) return { letter, result: 'resent-before', timestamp: resent.storeTimestamp };
-        if (dryRun && refusal !== null) return { letter, result: 'failed', error: refusal };
-        if (dryRun) return { letter, result: 'would-be-resent' };
-        try {
-          const newId = await sender.send(body === undefined ? letter : withBody(letter, body), refusal);
-          lock?.resent(letter);
-          return { letter, result: 'resent', newId };
-        } catch (error) {
-          if (!(error instanceof MQError)) throw error;
-          return { letter, result: 'failed', error };
-        }
+      const sender = new CopySender(this.#cluster, {
+        group,
+        toTopic,
+        letters: force ? 'again' : 'once',
+        rate,
+        check: () => lock?.check(),
       });
+      if (dryRun) {
+        for await (const { message: letter, outcome } of checked)
+          yield outcome === undefined ? { letter, result: 'would-be-resent' } : resultOf(letter, outcome);
+        return;
+      }
+      for await (const one of sender.send(checked)) {
+        if (one.result === 'stored') lock?.resent(one.copy.message);
+        yield resultOf(one.copy.message, one);
+      }
     } finally {
       await lock?.release();
     }
@@ -223,19 +221,23 @@ export class DeadLetters {
   async #check(
     letter: StoredMessage,
     group: string,
-    { force, toTopic, trustOrigin }: ResendOptions,
-  ): Promise<CheckedLetter & { readonly refusal: MQError | null }> {
+    { force, toTopic, trustOrigin, body }: ResendOptions,
+  ): Promise<Copy> {
     // Without users, the author of a letter has the rights of the operator anyway.
     const needsOriginal =
       toTopic && this.#cluster.credentials !== null && originTopicOf(letter) !== trustOrigin;
     try {
       const resent = force ? null : await this.findResent(letter, group);
-      const refusal = resent === null && needsOriginal ? await originRefusal(this.#messages, letter) : null;
-      return { letter, resent, refusal };
+      if (resent !== null)
+        return { message: letter, outcome: { result: 'resent-before', timestamp: resent.storeTimestamp } };
+      const error = needsOriginal ? await originRefusal(this.#messages, letter) : null;
+      if (error !== null) return { message: letter, outcome: { result: 'failed', error } };
+      if (body === undefined) return { message: letter };
+      return { message: withBody(letter, body), properties: [[DeadLetterResend.CORRECTED, 'true']] };
     } catch (error) {
       // A letter that names a forbidden topic must not stop the others.
       if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;
-      return { letter, resent: null, refusal: error };
+      return { message: letter, outcome: { result: 'failed', error } };
     }
   }
 
@@ -326,4 +328,10 @@ function isTopicOf(group: string | null, topic: string): boolean {
 function withBody(letter: StoredMessage, body: Buffer): StoredMessage {
   const sysFlag = letter.record.sysFlag & ~(SysFlag.COMPRESSED | SysFlag.COMPRESSION_MASK);
   return { ...letter, record: { ...letter.record, sysFlag, body } };
+}
+
+function resultOf(letter: StoredMessage, outcome: CopyOutcome): ResendResult {
+  if (outcome.result === 'failed') return { letter, result: 'failed', error: outcome.error };
+  if (outcome.result === 'stored') return { letter, result: 'resent', newId: outcome.id ?? letter.msgId };
+  return { letter, result: 'resent-before', timestamp: outcome.timestamp };
 }
