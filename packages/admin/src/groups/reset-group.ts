@@ -27,11 +27,12 @@ export function resetGroup(
   reset: Reset,
   selection: BrokerSelection = {},
 ): DescribedChange<ResetFacts> {
+  const decided = admin.offsets.decided(reset);
   return {
     name: 'groups reset',
     clock: admin.cluster.ports.clock,
     locks: [],
-    plan: () => plan(admin, reset, selection),
+    plan: () => plan(admin, decided, selection),
   };
 }
 

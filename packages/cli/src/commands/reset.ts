@@ -22,6 +22,7 @@ interface ResetOptions extends ConfirmOptions, BrokerSelection {
   readonly toTime?: 'start' | 'end' | number;
   readonly toOffset?: number;
   readonly queue?: number;
+  readonly skip?: boolean;
   readonly dryRun: boolean;
 }
 
@@ -48,6 +49,8 @@ export function addReset(groups: ClusterCommand): void {
     )
     .option('--to-offset <offset>', 'to this offset, usually with --broker and --queue', wholeNumber)
     .option('--queue <id>', 'only this queue of each broker group', wholeNumber)
+    .option('--skip', 'drop the unfinished messages before a time in the past, instead of refusing')
+    .option('--no-skip', 'refuse to drop unfinished messages, also for --to-end and --to-offset')
     .selects('broker')
     .option('--dry-run', 'only show what would change', false)
     .confirms()
@@ -66,14 +69,14 @@ function positionOption(text: string): 'start' | 'end' | number {
 }
 
 async function reset(admin: Administration, group: string, options: ResetOptions): Promise<void> {
-  const { topic, toStart, toEnd, toTime, toOffset: offset, queue: queueId } = options;
+  const { topic, toStart, toEnd, toTime, toOffset: offset, queue: queueId, skip } = options;
   const place = offset === undefined ? undefined : { offset };
   const targets = [toStart && ('start' as const), toEnd && ('end' as const), toTime, place];
   const [to, ...others] = targets.filter((target) => target !== undefined);
   if (to === undefined || others.length > 0) {
     throw new UsageError('where to? give one of --to-start, --to-end, --to-time and --to-offset');
   }
-  const change = resetGroup(admin, { group, topic, to, queueId }, options);
+  const change = resetGroup(admin, { group, topic, to, queueId, skip }, options);
   const printQueues = ({ facts }: DescribedTask<ResetFacts>): Promise<void> =>
     printResults(facts.queues, { columns: COLUMNS, json: options.json, none: '' });
   if (options.dryRun) {
@@ -96,8 +99,8 @@ async function reset(admin: Administration, group: string, options: ResetOptions
   else print((await task.result()).sentence);
 }
 
-function effectOf({ repeated, skipped, kept, estimated }: QueueReset): string {
-  const parts = Object.entries({ again: repeated, skipped, kept })
+function effectOf({ repeated, skipped, kept, restarted, estimated }: QueueReset): string {
+  const parts = Object.entries({ again: repeated, skipped, restarted, kept })
     .filter(([, count]) => count > 0)
     .map(([what, count]) => `${countText(count)} ${what}`);
   return parts.length === 0 ? 'none' : `${estimated ? 'about ' : ''}${parts.join(', ')}`;

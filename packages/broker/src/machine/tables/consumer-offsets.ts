@@ -260,7 +260,9 @@ export class ConsumerOffsetTable extends RowTable<Row> {
       this.willChange(known.key);
       known.rejectedTo.delete(queueId);
     }
-    if (old === offset || (old !== undefined && old > offset && !force)) {
+    // Behind an unfinished message, a reset takes a group back without changing its offset.
+    const repeatsLeased = force && commit.keepsLeases === true && leasedTo > offset;
+    if ((old === offset && !repeatsLeased) || (old !== undefined && old > offset && !force)) {
       if (force && known !== undefined) this.#noteForce(known, queueId, true);
       return 'unchanged';
     }

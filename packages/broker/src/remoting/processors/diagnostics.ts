@@ -1,6 +1,7 @@
 import {
   decodeConsumeStatsHeader,
   decodeResetTargets,
+  decodeResetTime,
   DETAILS_FIELD,
   encodeDiagnostics,
   encodeGroupSummaries,
@@ -22,7 +23,7 @@ import { keyCapacity } from '../../service/common/key-capacity.ts';
 import { perform, type Operation } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { consumedTopics } from '../../service/offsets/counted-topics.ts';
-import { leaseReset } from '../../service/offsets/lease-reset.ts';
+import { previewReset } from '../../service/offsets/reset-offsets.ts';
 import { QueueStatistics } from '../../service/offsets/queue-statistics.ts';
 import { groupDetails } from '../../service/sessions/group-details.ts';
 import { groupSummaries } from '../../service/sessions/group-summaries.ts';
@@ -64,11 +65,11 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
     name: string,
     topic: string,
     targets: readonly ResetTarget[],
+    timestamp: number,
   ): Generator<void, Reply> {
     const resets: LeaseReset[] = [];
     for (const { queueId, toOffset: offset } of targets) {
-      const reset = leaseReset(group, { group: name, topic, queueId, offset });
-      if (reset !== null) resets.push(reset);
+      resets.push(previewReset(group, { group: name, topic, queueId, offset }, timestamp));
       yield;
     }
     return { body: encodeLeaseResets(resets) };
@@ -126,7 +127,11 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
       const { consumerGroup, topics } = decodeConsumeStatsHeader(extFields);
       const targets = decodeResetTargets(extFields);
       if (targets !== null)
-        return answerInTurns(clock, context, resetPreview(consumerGroup, topics[0] ?? '', targets));
+        return answerInTurns(
+          clock,
+          context,
+          resetPreview(consumerGroup, topics[0] ?? '', targets, decodeResetTime(extFields)),
+        );
       const consumed = topics.length > 0 ? topics : consumedTopics(group, consumerGroup);
       const queues = statistics.consumedQueues(consumerGroup, consumed);
       if (queues.length > QUEUES_MAX) return TOO_MANY_QUEUES;

@@ -1,5 +1,10 @@
 import { Turns } from '@ledgermq/platform';
-import type { ResetOffsetHeader, TopicConfig } from '@ledgermq/protocol';
+import {
+  unfinishedText,
+  type LeaseReset,
+  type ResetOffsetHeader,
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
 import { authorOf } from '../common/client-address.ts';
 import { DONE, notDone, refused } from '../common/refusal.ts';
@@ -7,7 +12,7 @@ import type { Done, NotDone } from '../common/refusal.ts';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
 import { Since } from '../../machine/cluster-version.ts';
 import { LeasedMessages } from '../../replica/retention/leased-messages.ts';
-import { leaseReset } from './lease-reset.ts';
+import { leaseReset, resetEffect } from './lease-reset.ts';
 import type { OffsetAdmission } from './offset-admission.ts';
 import { COMMITS_PER_COMMAND, type OffsetCommitRules } from './offset-commit-rules.ts';
 import type { TopicsPort, GroupPort } from '../../replica/group-port.ts';
@@ -35,6 +40,8 @@ export interface OffsetsReset {
 
 /** Queues processed in one event-loop iteration. A search by time may read files. */
 const QUEUES_PER_TURN = 32;
+/** For "now", RocketMQ's tools may send the time at which they started, by their own clock. */
+const NOW_MS = 10_000;
 
 export function* resetOffsets(
   { replica, clock }: ServiceContext,
@@ -61,7 +68,45 @@ export function* resetOffsets(
     }
     targets.push(withLeases(replica, targetIn(replica, commitRules, reset, queueId), reset.timestamp));
   }
-  return yield* storeOffsets(parts, targets, caller);
+  // Nothing pauses between this check and the proposal.
+  const effects = targets.map((target) => resetEffect(replica, target));
+  const losses = effects.filter((effect) => effect.unfinished > 0 && !maySkip(reset, effect, clock.now()));
+  if (losses.length > 0) {
+    const count = losses.reduce((sum, { unfinished }) => sum + unfinished, 0);
+    const estimated = losses.some((effect) => effect.estimated);
+    return refused('parameter-illegal', unfinishedText(reset.group, reset.topic, count, estimated));
+  }
+  const guarded = targets.map((target, at) =>
+    effects[at]?.skipped === 0 ? sparing(replica, target) : target,
+  );
+  return yield* storeOffsets(parts, guarded, caller);
+}
+
+/**
+ * Whether the sender has said that unfinished messages are to be dropped. Without the option, the end, an offset and the present say so.
+ * A time that is barely past is the present unless it takes the group back.
+ */
+function maySkip(
+  { skip, timestamp, queueId, offset }: OffsetReset,
+  effect: LeaseReset,
+  now: number,
+): boolean {
+  if (skip !== undefined) return skip;
+  if (timestamp < 0 || timestamp >= now || (queueId !== null && offset !== null)) return true;
+  return timestamp >= now - NOW_MS && effect.repeated === 0;
+}
+
+/** A reset that skips nothing now must not end a lease that is given back before the reset is applied. */
+function sparing(replica: GroupPort, target: ConsumerOffset): ConsumerOffset {
+  const isLeased = replica.tables.leases.of(target.group, target.topic, target.queueId) !== undefined;
+  return isLeased && replica.clusterVersion >= Since.KEEPS_UNFINISHED
+    ? { ...target, keepsLeases: true }
+    : target;
+}
+
+/** What a reset would do in one queue. @param timestamp see `withLeases` */
+export function previewReset(replica: GroupPort, target: ConsumerOffset, timestamp: number): LeaseReset {
+  return resetEffect(replica, withLeases(replica, target, timestamp));
 }
 
 function faultOf(

@@ -39,6 +39,7 @@ function offsetsOf({ code, body }: RemotingCommand): [number, ...number[]] {
 
 test('the offsets of a group without members can be reset to a time, to an offset, and to the end', (t) => {
   const { fixture, firstAt } = consumed();
+  fixture.group.offsetTable.set('g|T|1', 5);
   const timestamp = String(firstAt + 5_000);
   t.deepEqual(offsetsOf(reset(fixture, { timestamp })), [0, 5, 5]);
   t.is(fixture.ask(14, place).extFields['offset'], '5');
@@ -48,6 +49,32 @@ test('the offsets of a group without members can be reset to a time, to an offse
     offsetsOf(fixture.ask(222, { topic: 'T', group: 'g', timestamp: '-1', isForce: 'true' })),
     [0, 20, 20],
   );
+});
+
+test('a time in the past does not pass unfinished messages, unless the reset is told to skip', (t) => {
+  const { fixture, firstAt } = consumed();
+  fixture.group.offsetTable.set('g|T|1', 1);
+  const timestamp = String(firstAt + 5_000);
+  const before = fixture.group.proposals.length;
+  const { code, remark } = reset(fixture, { timestamp });
+  t.is(code, 29);
+  t.regex(remark ?? '', /would skip 4 messages of T that g has not finished.*replay.*--skip/);
+  t.is(reset(fixture, { timestamp, queueId: '1' }).code, 29);
+  t.is(reset(fixture, { skip: 'false' }).code, 29);
+  t.is(reset(fixture, { queueId: '1', offset: '2', skip: 'false' }).code, 29);
+  t.is(fixture.group.proposals.length, before);
+  t.deepEqual(offsetsOf(reset(fixture, { timestamp: String(firstAt + 1_000) })), [0, 1, 1]);
+  t.deepEqual(offsetsOf(reset(fixture, { timestamp, skip: 'true' })), [0, 5, 5]);
+  t.deepEqual(offsetsOf(reset(fixture, { queueId: '1', offset: '7' })), [0, 7]);
+});
+
+test("RocketMQ's tools skip to now with the time at which they started", (t) => {
+  const { fixture } = consumed();
+  const ago = (ms: number): Record<string, string> => ({ timestamp: String(fixture.clock.now() - ms) });
+  fixture.group.offsetTable.set('g|T|0', 1);
+  t.is(reset(fixture, ago(10_001)).code, 29);
+  t.deepEqual(offsetsOf(reset(fixture, ago(10_000))), [0, 10, 10]);
+  t.deepEqual(offsetsOf(reset(fixture, ago(-1))), [0, 20, 20]);
 });
 
 test('without force, offsets only decrease', (t) => {

@@ -11,6 +11,7 @@ import {
   RESET_TARGETS_MAX,
   ResponseCode,
   retryTopicOf,
+  unfinishedText,
   type ConsumedQueueStats,
   type MessageQueue,
   type QueueNumber,
@@ -20,7 +21,9 @@ import { queueKey } from '../../network/message-queue.ts';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
 import { mapConcurrently, onEach } from '../concurrently.ts';
 import { offsetIn, QUEUES_AT_ONCE, type QueuePosition } from '../messages/queue-reader.ts';
-import type { ResetTotals } from './reset-effect.ts';
+import { isUnknownRequest, notPossible } from '../errors.ts';
+import { resetTotals, type ResetTotals } from './reset-effect.ts';
+import { saysSkip } from './reset-position.ts';
 import type { Topics } from '../topics/topics.ts';
 
 /** How far a group has consumed a topic. */
@@ -58,6 +61,8 @@ export interface Reset {
   readonly to: QueuePosition;
   /** Only this queue of each broker. */
   readonly queueId?: number | undefined;
+  /** Whether unfinished messages before the position may be dropped. Default: see `saysSkip`. */
+  readonly skip?: boolean | undefined;
 }
 
 /** What a reset does in one queue. */
@@ -70,6 +75,11 @@ export interface QueueReset extends MessageQueue, ResetTotals {
 
 /** This time resets the offset to the end of the queue. */
 const END_OF_QUEUE = -1;
+
+/** Beside an offset, the time tells whether leased messages before the start of the queue are meant to come again. */
+function timestampOf(to: QueuePosition): number {
+  return to === 'start' ? 0 : typeof to === 'number' ? to : END_OF_QUEUE;
+}
 
 /** The field `setAside` for all of these queues. */
 export function setAsideIn(queues: readonly QueueProgress[]): { readonly setAside?: number } {
@@ -149,8 +159,18 @@ export class Offsets {
     await this.#cluster.call(brokerName, RequestCode.UPDATE_CONSUMER_OFFSET, header);
   }
 
-  /** The current and the new offset of each queue, and what that means for its messages. Changes nothing. */
-  async planReset({ group, topic, to, queueId }: Reset, brokers: Brokers): Promise<QueueReset[]> {
+  /** The reset with `skip` decided. That depends on the time, so it must be called as soon as the position is known. */
+  decided(reset: Reset): Reset & { readonly skip: boolean } {
+    return { ...reset, skip: reset.skip ?? saysSkip(reset.to, this.#cluster.ports.clock.now()) };
+  }
+
+  /**
+   * The current and the new offset of each queue, and what that means for its messages. Changes nothing.
+   *
+   * @throws MQBrokerException if a broker would refuse the reset, so that no other one makes it.
+   */
+  async planReset(reset: Reset, brokers: Brokers): Promise<QueueReset[]> {
+    const { group, topic, to, queueId, skip } = this.decided(reset);
     const [consumed, { queues }] = await Promise.all([
       this.#queues(group, topic, brokers),
       this.#topics.stats(topic, brokers),
@@ -164,39 +184,50 @@ export class Offsets {
         repeated: Math.max(0, fromOffset - toOffset),
         skipped: Math.max(0, toOffset - fromOffset),
       };
-      return { group, ...stats.queue, fromOffset, toOffset, ...moved, kept: 0, estimated: false };
+      const unfinished = (offsets.get(queueKey(stats.queue)) ?? 0) > 0 ? moved.skipped : 0;
+      const rest = { kept: 0, restarted: 0, unfinished, estimated: false };
+      return { group, ...stats.queue, fromOffset, toOffset, ...moved, ...rest };
     });
     const leased = new Set(
       consumed.filter((one) => one.acknowledgedAhead !== undefined).map(({ queue }) => queueKey(queue)),
     );
-    const effects = await this.#leaseEffects(
-      group,
-      topic,
-      planned.filter((one) => leased.has(queueKey(one))),
-    );
+    const unsure = planned
+      .filter((one) => leased.has(queueKey(one)) || (one.skipped > 0 && !skip))
+      .map((one) => ({ ...one, estimated: leased.has(queueKey(one)) }));
+    const effects = await this.#effects(reset, unsure);
     const all = planned.map((one) => ({ ...one, ...effects.get(queueKey(one)) }));
-    // The master is asked about an offset. A reset to the start also keeps the leases before it.
-    return to === 'start' ? all.map((one) => ({ ...one, kept: one.kept + one.skipped, skipped: 0 })) : all;
+    // A reset to the start also keeps the leases before it, which a master of 0.5.0 does not count.
+    if (to === 'start')
+      return all.map((one) => ({ ...one, kept: one.kept + one.skipped, skipped: 0, unfinished: 0 }));
+    const { unfinished, estimated } = resetTotals(all);
+    if (unfinished > 0 && !skip) throw notPossible(unfinishedText(group, topic, unfinished, estimated));
+    return all;
   }
 
-  /** By `queueKey`. Only the master knows which of the messages between two offsets are acknowledged. */
-  async #leaseEffects(
-    consumerGroup: string,
-    topic: string,
+  /** By `queueKey`. Only the master knows which of the messages between two offsets are finished. */
+  async #effects(
+    { group: consumerGroup, topic, to }: Reset,
     planned: readonly QueueReset[],
   ): Promise<Map<string, ResetTotals>> {
-    const effects = new Map<string, ResetTotals>(
-      planned.map((one) => [queueKey(one), { ...one, estimated: true }]),
-    );
+    const effects = new Map<string, ResetTotals>(planned.map((one) => [queueKey(one), one]));
     const subject = encodeConsumeStatsHeader({ consumerGroup, topics: [topic] });
-    await onEach([...Map.groupBy(planned, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
+    const ask = async ([brokerName, own]: [string, QueueReset[]]): Promise<void> => {
       for (let at = 0; at < own.length; at += RESET_TARGETS_MAX) {
-        const header = { ...subject, ...encodeResetTargets(own.slice(at, at + RESET_TARGETS_MAX)) };
-        const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_GET_GROUP_QUEUES, header);
-        for (const { queueId, ...effect } of decodeLeaseResets(body).resets ?? [])
-          effects.set(queueKey({ topic, brokerName, queueId }), effect);
+        const targets = encodeResetTargets(own.slice(at, at + RESET_TARGETS_MAX), timestampOf(to));
+        const code = RequestCode.LEDGERMQ_GET_GROUP_QUEUES;
+        const { body } = await this.#cluster.call(brokerName, code, { ...subject, ...targets });
+        for (const { queueId, ...effect } of decodeLeaseResets(body).resets ?? []) {
+          const { restarted = 0, unfinished = effect.skipped } = effect;
+          effects.set(queueKey({ topic, brokerName, queueId }), { ...effect, restarted, unfinished });
+        }
       }
-    });
+    };
+    await onEach([...Map.groupBy(planned, ({ brokerName }) => brokerName)], (own) =>
+      ask(own).catch((error: unknown) => {
+        // RocketMQ has no leases, so the offsets say it all.
+        if (!isUnknownRequest(error)) throw error;
+      }),
+    );
     return effects;
   }
 
@@ -211,26 +242,28 @@ export class Offsets {
     brokers: Brokers,
     planned?: readonly Omit<QueueReset, keyof ResetTotals>[],
   ): Promise<QueueNumber[]> {
-    const { group, topic, to } = reset;
+    const decided = this.decided(reset);
+    const { group, topic, to, skip } = decided;
     const send = async (
       brokerName: string,
       timestamp: number,
       one?: ResetTarget,
     ): Promise<readonly QueueNumber[]> => {
       const place = { queueId: one?.queueId ?? null, offset: one?.toOffset ?? null };
-      const header = encodeResetOffsetHeader({ topic, group, timestamp, force: true, ...place });
+      const header = encodeResetOffsetHeader({ topic, group, timestamp, force: true, skip, ...place });
       // A second reset would undo what the group has consumed since the first.
       const code = RequestCode.INVOKE_BROKER_TO_RESET_OFFSET;
       const { body } = await this.#cluster.call(brokerName, code, header);
       return decodeResetOffsetBody(body);
     };
-    // Beside an offset, the time tells whether leased messages before the start of the queue are meant to come again.
-    const timestamp = to === 'start' ? 0 : typeof to === 'number' ? to : END_OF_QUEUE;
+    const timestamp = timestampOf(to);
     if (typeof to !== 'object' && reset.queueId === undefined) {
+      // Each broker checks only its own queues.
+      if (planned === undefined && !skip && to !== 'start') await this.planReset(decided, brokers);
       const names = planned === undefined ? brokers : brokersOf(planned);
       return (await onEach(names, (name) => send(name, timestamp))).flat();
     }
-    const queues = planned ?? (await this.planReset(reset, brokers));
+    const queues = planned ?? (await this.planReset(decided, brokers));
     const offsets: QueueNumber[] = [];
     await onEach([...Map.groupBy(queues, ({ brokerName }) => brokerName)], async ([name, own]) => {
       // It would move all queues of the topic.

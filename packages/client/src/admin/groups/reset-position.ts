@@ -1,5 +1,6 @@
 import { inspect, types } from 'node:util';
 import { readMoment } from '@ledgermq/platform';
+import type { QueuePosition } from '../messages/queue-reader.ts';
 
 /** Where a reset goes, with a time in ms since 1970, or a clause that shows the right forms. */
 export type ResetReading =
@@ -20,4 +21,12 @@ export function readResetPosition(given: unknown, now: number): ResetReading {
 /** Brokers would take a negative time for the end of the queue. */
 function atTime(ms: number): ResetReading {
   return { type: 'position', to: ms < 1 ? 'start' : Math.floor(ms) };
+}
+
+/** The time that may pass between `new Date()` and the call that gets it. */
+const CALL_MS = 10;
+
+/** Whether a position says by itself that unfinished messages before it are to be dropped. A time in the past does not. */
+export function saysSkip(to: QueuePosition, now: number): boolean {
+  return typeof to === 'number' ? to >= now - CALL_MS : to !== 'start';
 }

@@ -118,11 +118,11 @@ export const groupRoutes: readonly Route[] = [
     body: Reset,
     answer: ResetResult,
     async handle(call) {
-      const [{ group }, { topic }] = [call.params, call.body];
+      const [{ group }, { topic, skip }] = [call.params, call.body];
       const position = readResetPosition(call.body.to, call.caller.admin.cluster.ports.clock.now());
       if (position.type === 'invalid') throw new Problem('invalid-request', `to: ${position.problem}`);
       const { to } = position;
-      const done = await perform(call, resetGroup(call.caller.admin, { group, topic, to }));
+      const done = await perform(call, resetGroup(call.caller.admin, { group, topic, to, skip }));
       const target = typeof to === 'number' ? ['--to-time', new Date(to).toISOString()] : [`--to-${to}`];
       return {
         ...done,
@@ -134,7 +134,15 @@ export const groupRoutes: readonly Route[] = [
             fromOffset,
             toOffset,
           })),
-        command: ledgermq('groups', 'reset', operand(group), '-t', topic, ...target),
+        command: ledgermq(
+          'groups',
+          'reset',
+          operand(group),
+          '-t',
+          topic,
+          ...target,
+          ...flagsOf({ skip: skip === true, 'no-skip': skip === false }),
+        ),
       };
     },
   }),

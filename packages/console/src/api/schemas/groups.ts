@@ -157,6 +157,11 @@ export const Reset = input({
       maximum: 8.64e15,
     }),
   ]),
+  skip: Type.Optional(
+    flag(
+      'Whether unfinished messages before `to` are dropped; otherwise the reset is refused. Default: true unless `to` is in the past.',
+    ),
+  ),
 });
 export type Reset = Static<typeof Reset>;
 
@@ -165,6 +170,12 @@ export const ResetResult = answer('ResetResult', {
   repeated: count('Messages that the group consumes again.'),
   skipped: count('Messages that it never gets.'),
   kept: count('Leased messages before the new offsets that stay in flight, or keep waiting for a retry.'),
+  restarted: count(
+    'Later messages in flight or waiting for a retry. They begin again with their first attempt.',
+  ),
+  unfinished: count(
+    'Those of `skipped` that the group owes. A group that has not begun the topic owes none.',
+  ),
   estimated: flag(
     'Whether `repeated` and `skipped` are estimates, as among messages that wait for their key.',
   ),

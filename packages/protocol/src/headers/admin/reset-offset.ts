@@ -1,5 +1,10 @@
 import { BOOLEAN, declareHeader, LONG, named, TEXT } from '../../value/declared-header.ts';
-import { readOptionalInt, readOptionalOffset, type ExtFields } from '../../value/field.ts';
+import {
+  readOptionalBoolean,
+  readOptionalInt,
+  readOptionalOffset,
+  type ExtFields,
+} from '../../value/field.ts';
 import { parseFastjson } from '../../json/java-json.ts';
 import { encodeJavaJson } from '../../json/java-json-writer.ts';
 import { asJsonObject } from '../../json/json-field.ts';
@@ -21,9 +26,11 @@ export interface ResetOffsetHeader {
   readonly queueId: number | null;
   /** Has priority over `timestamp` if there is a `queueId`. */
   readonly offset: number | null;
+  /** LedgerMQ only: whether the reset may pass unfinished messages. If it is absent, the position decides that. */
+  readonly skip?: boolean | undefined;
 }
 
-const RESET_OFFSET_HEADER = declareHeader<ResetOffsetHeader>({
+const RESET_OFFSET_HEADER = declareHeader<Omit<ResetOffsetHeader, 'skip'>>({
   topic: TEXT,
   group: TEXT,
   timestamp: LONG,
@@ -42,9 +49,17 @@ const RESET_OFFSET_HEADER = declareHeader<ResetOffsetHeader>({
     },
   },
 });
-export const decodeResetOffsetHeader: (ext: ExtFields) => ResetOffsetHeader = RESET_OFFSET_HEADER.decode;
-export const encodeResetOffsetHeader: (header: ResetOffsetHeader) => Record<string, string> =
-  RESET_OFFSET_HEADER.encode;
+
+export function decodeResetOffsetHeader(ext: ExtFields): ResetOffsetHeader {
+  const skip = readOptionalBoolean(ext, 'skip');
+  return { ...RESET_OFFSET_HEADER.decode(ext), ...(skip !== null && { skip }) };
+}
+
+export function encodeResetOffsetHeader(header: ResetOffsetHeader): Record<string, string> {
+  const ext = RESET_OFFSET_HEADER.encode(header);
+  if (header.skip !== undefined) ext['skip'] = String(header.skip);
+  return ext;
+}
 
 /** Java's encoding of a missing number. */
 const ABSENT = -1;

@@ -17,12 +17,13 @@ interface ResetProps {
 const TARGETS = { time: 'To a time', start: 'To the oldest message', end: 'To the end' } as const;
 const SUGGESTED_MS = 15 * 60_000;
 
-function Moves({ repeated, skipped, kept, estimated, queues }: ResetResult): VNode {
+function Moves({ repeated, skipped, kept, restarted, estimated, queues }: ResetResult): VNode {
   const about = estimated ? '≈ ' : '';
   return (
     <dl class="figures">
       <Figure label="Consumed again" value={about + number(repeated)} />
       <Figure label="Skipped" value={about + number(skipped)} tone={skipped > 0 ? 'critical' : undefined} />
+      {restarted > 0 && <Figure label="Attempts restarted" value={number(restarted)} />}
       {kept > 0 && <Figure label="Kept for a retry" value={number(kept)} />}
       <Figure
         label="Queues that move"
@@ -37,8 +38,10 @@ export function ResetDialog({ group, topics, onClose }: ResetProps): VNode {
   const [topic, setTopic] = useState(topics[0] ?? '');
   const [target, setTarget] = useState<keyof typeof TARGETS>('time');
   const [time, setTime] = useState(() => localTime(Date.now() - SUGGESTED_MS).slice(0, 19));
+  const [skip, setSkip] = useState(false);
   const problem = target === 'time' ? localTimeProblem(time) : '';
-  const body: Reset = { topic, to: target === 'time' ? new Date(time).getTime() : target };
+  const body: Reset =
+    target === 'time' ? { topic, to: new Date(time).getTime(), skip } : { topic, to: target };
   return (
     <ChangeDialog<ResetResult>
       title={`Rewind or skip ${group}`}
@@ -71,6 +74,12 @@ export function ResetDialog({ group, topics, onClose }: ResetProps): VNode {
           </Field>
         )}
       </div>
+      {target === 'time' && (
+        <label class="row">
+          <input type="checkbox" checked={skip} onChange={() => setSkip(!skip)} />
+          Skip earlier messages that are not finished
+        </label>
+      )}
       {problem !== '' && (
         <div class="notice warning" role="alert">
           {problem}
