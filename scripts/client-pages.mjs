@@ -44,7 +44,8 @@ const HEADINGS = {
   GroupLimits: 'Limits of a consumer group',
   ScheduleOptions: 'ensureSchedule',
   ExplainOptions: 'explain',
-  DryRunOptions: 'resetOffsets and deleteTopic',
+  ResetOptions: 'resetOffsets',
+  DryRunOptions: 'deleteTopic',
 };
 
 const read = (path) => readFileSync(join(ROOT, path), 'utf8');

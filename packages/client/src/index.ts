@@ -95,3 +95,4 @@ export type {
   TimelineMessage,
   TimelineOptions,
 } from './admin/timeline/timeline-types.ts';
+export type { ResetOptions } from './admin/groups/reset-options.ts';

@@ -24,6 +24,7 @@ import {
   type GroupDescription,
 } from './groups/group-settings.ts';
 import { setAsideIn } from './groups/offsets.ts';
+import { readResetOptions, type ResetOptions } from './groups/reset-options.ts';
 import { readResetPosition } from './groups/reset-position.ts';
 import type { PurgeResult } from './topics/purges.ts';
 import { describeTopic, type TopicDescription } from './topics/describe-topic.ts';
@@ -88,7 +89,7 @@ export interface ExplainOptions {
  */
 export type ResetPosition = 'start' | 'begin' | 'end' | Date | number | (string & {});
 
-/** Options of `resetOffsets` and `deleteTopic`. */
+/** Options of `deleteTopic`. */
 export interface DryRunOptions {
   /** Changes nothing, and returns what the call would do. Default false. */
   readonly dryRun?: boolean | undefined;
@@ -343,22 +344,23 @@ export class DefaultMQAdmin implements AsyncDisposable {
    * offset of each queue. With `dryRun`, it returns these offsets and changes nothing.
    *
    * @throws MQClientException if the group or the topic does not exist, or if `to` is no position.
+   * @throws MQBrokerException if a time in the past lies after messages that the group has not finished, unless `skip` is true.
    */
   async resetOffsets(
     group: string,
     topic: string | Topic<unknown>,
     to: ResetPosition,
-    options: DryRunOptions = {},
+    options: ResetOptions = {},
   ): Promise<{ readonly messageQueue: MessageQueue; readonly offset: number }[]> {
-    const dryRun = isDryRun(options);
+    const { dryRun = false, skip } = readResetOptions(options);
     const position = readResetPosition(to, this.#cluster.ports.clock.now());
     if (position.type === 'invalid') throw badOptions(position.problem);
-    await this.#brokers();
     const name = nameOf(topic);
+    const reset = this.#admin.offsets.decided({ group, topic: name, to: position.to, skip });
+    await this.#brokers();
     const route = await this.#cluster.routes.refresh(name);
     if (route === null) throw new NotFoundError('topic', name);
     await this.#admin.groups.require(group);
-    const reset = { group, topic: name, to: position.to };
     const brokers = brokersOf(route.subscribeQueues);
     if (dryRun) {
       const planned = await this.#admin.offsets.planReset(reset, brokers);
