@@ -147,7 +147,7 @@ export class GroupService {
 
   readonly topics: ServedTopics;
   readonly topicChanges: TopicOperations;
-  readonly topicCreation: Pick<TopicAutoCreation, 'createEmpty' | 'mayCreate'>;
+  readonly topicCreation: TopicAutoCreation;
   readonly topicMoves: TopicMoves;
   readonly purges: TopicPurges;
   readonly movingLimits: MovingLimits;
