@@ -411,7 +411,7 @@ export class LeaseSource {
     const now = clock.monotonic();
     const count = Number(response.extFields['count']);
     const { body } = response;
-    const { waitedMs, suspect, ordered, follows, rateWaitMs, available } = decodeReceiveResult(
+    const { waitedMs, suspect, ordered, follows, rateWaitMs, available, resetTimes } = decodeReceiveResult(
       response.extFields,
     );
     this.rateWaitMs = rateWaitMs;
@@ -427,6 +427,7 @@ export class LeaseSource {
       const lease = new Lease(settler, message, receivedLeaseAt(body, at), now, expiresAt);
       lease.isSuspect = suspect;
       lease.isOrdered = isOrdered;
+      lease.resetAt = resetTimes?.[leases.length] ?? 0;
       leases.push(lease);
     }
     return follows.length === 0 ? leases : linkRuns(leases, follows);

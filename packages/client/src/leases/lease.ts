@@ -18,6 +18,8 @@ export class Lease implements CallSource {
   isSuspect = false;
   /** Whether the group consumes the message in order. */
   isOrdered = false;
+  /** The time of the last reset that took the group back over the message; 0 if none did. */
+  resetAt = 0;
   /** Whether the lease ran out while the event loop was blocked; see `Overruns`. */
   hasOverrun = false;
   /**

@@ -23,6 +23,7 @@ import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import type { LeaseAction, Settled, LeaseHandle } from '../../service/leases/lease-requests.ts';
 import type { Stepped } from '../../service/leases/settle/steps.ts';
+import { resetTimesOf } from '../../service/offsets/reset-times.ts';
 import { answer, answering, responseCodeOf } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 import { piecesOf, receive } from './receive-messages.ts';
@@ -39,7 +40,7 @@ const ACKNOWLEDGE: LeaseAction = { type: 'acknowledge' };
 const NO_END = refused('parameter-illegal', 'a lease needs an invisible time or an owner');
 
 /** Leases for LedgerMQ's own client and for the gRPC endpoint. */
-export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
+export function leaseProcessors({ service, group: replica }: ProcessorParts): Processors<Name> {
   return {
     LEDGERMQ_RECEIVE_MESSAGES({ extFields }, context) {
       const header = decodeReceiveHeader(extFields);
@@ -76,7 +77,9 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
         for (const { lease, retry, attempt } of messages)
           at = writeReceivedLease(leases, at, retry ? lease + IN_RETRY_TOPIC : lease, attempt);
         const rateWaitMs = service.leases.rateWaitMs(request.group, request.topic);
-        const result = rateWaitMs === undefined ? received : { ...received, rateWaitMs };
+        const resetTimes = resetTimesOf(replica, request, messages);
+        const result =
+          (rateWaitMs ?? resetTimes) === undefined ? received : { ...received, rateWaitMs, resetTimes };
         context.respondPieces({ extFields: encodeReceiveResult(messages.length, result) }, [
           leases,
           ...piecesOf(messages),

@@ -152,6 +152,8 @@ export interface ReceiveResult {
   readonly rateWaitMs?: number | undefined;
   /** The request was on standby, and a new one would probably get a message. Default false. */
   readonly available?: boolean | undefined;
+  /** For each message, the time of the last reset that took the group back over it, or 0. Absent if all are 0. */
+  readonly resetTimes?: readonly number[] | undefined;
 }
 
 export function encodeReceiveResult(count: number, result: ReceiveResult): Record<string, string> {
@@ -162,6 +164,7 @@ export function encodeReceiveResult(count: number, result: ReceiveResult): Recor
   if (result.suspect) ext['suspect'] = 'true';
   if (result.available === true) ext['available'] = 'true';
   if (result.ordered) ext['ordered'] = 'true';
+  if (result.resetTimes !== undefined) ext['resetTimes'] = result.resetTimes.join(',');
   if (result.follows.length > 0) ext['follows'] = result.follows.join(',');
   return ext;
 }
@@ -172,8 +175,10 @@ export function decodeReceiveResult(ext: ExtFields): ReceiveResult {
   if (!follows.every((places, at) => Number.isInteger(places) && places >= 0 && places <= at))
     throw new ProtocolError('HEADER_INVALID', 'a message follows none of the response', { field: 'follows' });
   const rateWaitMs = readOptionalLong(ext, 'rateWaitMs');
+  const resetTimes = ext['resetTimes']?.split(',', RECEIVED_AT_ONCE_MAX).map(Number);
   return {
     ...(rateWaitMs !== null && { rateWaitMs }),
+    ...(resetTimes !== undefined && { resetTimes }),
     ...(readOptionalBoolean(ext, 'available') === true && { available: true }),
     waitedMs: readOptionalLong(ext, 'waitedMs') ?? 0,
     suspect: readOptionalBoolean(ext, 'suspect') ?? false,
