@@ -26,6 +26,7 @@ import type {
   WatchRequest,
 } from './lease-requests.ts';
 import { DeliveryLimits } from './limits/delivery-limits.ts';
+import type { Throttle, Throttles } from './limits/throttles.ts';
 import { FailoverGuard } from './receive/failover-guard.ts';
 import { ReceiveQueue, type ReceiveQueueParts } from './receive/receive-queue.ts';
 import { declaredOrder, accessFault, receiveFault } from './receive/receive-rules.ts';
@@ -34,6 +35,7 @@ import { SuspectTurns } from './receive/suspect-turns.ts';
 import { AVAILABLE, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './receive/waiter.ts';
 import { LeasedLetters } from './settle/dead-letters.ts';
 import { DepartingRetries } from './settle/departing-retries.ts';
+import type { EarlierErrors } from './settle/earlier-errors.ts';
 import { GracePeriods } from './settle/grace-periods.ts';
 import { LapsedLeases } from './settle/lapsed-leases.ts';
 import { LostLeases } from './settle/lost-leases.ts';
@@ -79,6 +81,8 @@ export class LeaseService implements LeaseOperations {
   readonly duties: readonly Duty[];
   readonly departing: DepartingRetries;
   readonly lost: LostLeases;
+  readonly throttles: Throttles;
+  readonly errors: EarlierErrors;
   readonly #context: ServiceContext;
   readonly #placement: JobPlacement;
   readonly #parts: ReceiveQueueParts & { readonly pendingSteps: PendingSteps; readonly grace: GracePeriods };
@@ -123,6 +127,8 @@ export class LeaseService implements LeaseOperations {
         removeFrom(this.#byGroup, group, topic);
       },
     };
+    this.throttles = this.#parts.deliveryLimits.throttles;
+    this.errors = this.#parts.letters.errors;
     this.departing = new DepartingRetries(context.replica, this.#parts.letters);
     this.lost = new LostLeases(context, parts.counters, wakeGroup);
     this.duties = [owners, this.#parts.subscriptions, this.lost];
@@ -158,7 +164,12 @@ export class LeaseService implements LeaseOperations {
     );
   }
 
-  *settle(group: string, settlements: readonly Settlement[], caller: Caller): Operation<Settled | NotDone> {
+  *settle(
+    group: string,
+    settlements: readonly Settlement[],
+    caller: Caller,
+    throttle?: Throttle,
+  ): Operation<Settled | NotDone> {
     const { replica } = this.#context;
     const paused = this.#paused;
     if (paused !== null) yield (resume) => paused.push(resume);
@@ -167,6 +178,7 @@ export class LeaseService implements LeaseOperations {
     const config = replica.groups.get(group);
     if (config === undefined) return { type: 'settled', results: settlements.map(() => 'stale') };
     this.#heard(group, caller.clientId, caller);
+    if (throttle !== undefined) this.throttles.pause(group, throttle);
     if (settlements.some(acknowledges)) this.#parts.clients.acknowledged(group, caller);
     const effective = settlements.map((one) =>
       acknowledges(one) && this.#parts.losesAcknowledgement(group, one.topic, one)
@@ -189,6 +201,7 @@ export class LeaseService implements LeaseOperations {
     this.#heard(group, caller.clientId, caller);
     this.#parts.clients.acknowledged(group, caller);
     this.#placement.use(topic);
+    this.throttles.progressed(group, topic);
     const result = yield* performSteps(replica, this.#parts, request, caller);
     this.#receiveQueueOf(group, topic)?.wake();
     return result;

@@ -6,6 +6,7 @@ import type { Incarnations } from '../../incarnation.ts';
 import { machineLimits } from '../../machine-limits.ts';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import type { QueueLockTable } from '../queue-lock-table.ts';
+import { LetterReceipts } from '../letter-receipts.ts';
 import { Ending, Receipts } from '../receipts.ts';
 import {
   changedIf,
@@ -98,6 +99,7 @@ const BACKLOG_RESERVE = 1_024;
 export class LeaseTable extends RowTable<Row> {
   /** The lease ids of recent receives, by their attempt keys. A receipt has its lease id in the field `successor`. */
   readonly attempts: Receipts = new Receipts('take/', machineLimits.leaseAttemptsMax);
+  readonly letters: LetterReceipts = new LetterReceipts();
   #groups = new Map<string, GroupLeases>();
   /** The groups with leases in each topic. */
   #byTopic = new Map<string, Set<string>>();
@@ -122,7 +124,9 @@ export class LeaseTable extends RowTable<Row> {
     },
     releaseOwners: { apply: (command) => changedIf(this.#releaseOwners(command)) },
     deadLetterLease: {
-      apply: ({ group, topic, queueId, offset, lease }, { offsets }) => {
+      apply: (command, { offsets }) => {
+        const { group, topic, queueId, offset, lease } = command;
+        if (command.receipted === true && this.has(command)) this.letters.note(command);
         const item = { offsets: [offset], leases: [lease], endings: [LeaseEnding.DISCARD], delays: [0] };
         return changedIf(this.#settle(group, { topic, queueId, ...item }, 0, offsets));
       },

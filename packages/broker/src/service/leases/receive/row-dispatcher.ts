@@ -119,7 +119,8 @@ export class RowDispatcher {
     const offset = rows.offset(slot);
     // Releases before 0.5.0 have stored rows with the lease id 0 and one attempt, whose messages were never delivered.
     const attempts = rows.lease(slot) === 0 ? 0 : rows.attempts(slot);
-    if (queue.isLeft(plan, offset)) return 'waits';
+    if (queue.isLeft(plan, offset) || queue.round.inputs.allowance?.yields?.(this.#leased, offset) === true)
+      return 'waits';
     const record = this.#queue.readRow(slot);
     if (record === 'cold') return 'stop';
     // `LostLeases` removes the row, or the next master has the message.
