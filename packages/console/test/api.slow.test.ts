@@ -100,7 +100,7 @@ test.serial('a change tells its effect first, and a dry run changes nothing', as
   await api.ok('POST /topics?dryRun=true', { topic: 'never' });
   t.like(await api.ok('POST /topics/never/messages?dryRun=true', { body: 'x' }), {
     effect: 'creates the topic never, and stores a new message of 1 byte in it',
-    warnings: ['there is no topic never; the send creates it, if the nodes allow that'],
+    warnings: ['there is no topic never; the send creates it'],
   });
   t.is(await api.outcome('GET /topics/never'), 'not-found');
   t.like(await api.ok('POST /topics/orders/messages?dryRun=true', { body: 'abc' }), {

@@ -120,6 +120,8 @@ export interface ProtocolMarks {
   /** `SysFlag` bits. */
   readonly sysFlag: number;
   readonly properties: Readonly<Record<string, string>>;
+  /** In place of a new id; see `sendWithId`. */
+  readonly msgId?: string;
 }
 
 export interface EncodeOptions {

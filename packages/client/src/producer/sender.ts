@@ -499,6 +499,8 @@ export class Sender {
       this.#warnedOfTag = true;
       this.config.logger.warn({ topic: message.topic, reason }, 'consumers may not be able to select a tag');
     }
+    if (marks?.msgId !== undefined)
+      return encodeMessage(message, marks.msgId, this.clock.now(), this.config, marks);
     return encodeMessage(message, this.#keys.next(), this.clock.now(), this.config, marks, hasSelector);
   }
 

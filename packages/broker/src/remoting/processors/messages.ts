@@ -13,6 +13,7 @@ import {
   readOptionalLong,
   readOptionalText,
   readText,
+  RequestCode,
   ResponseCode,
   sendResponseFields,
   type ExtFields,
@@ -27,6 +28,7 @@ import { perform } from '../../service/common/operation.ts';
 type Name =
   | 'SEND_REPLY_MESSAGE'
   | 'SEND_REPLY_MESSAGE_V2'
+  | 'LEDGERMQ_CHECK_SEND'
   | 'CONSUMER_SEND_MSG_BACK'
   | 'RECALL_MESSAGE'
   | 'END_TRANSACTION'
@@ -55,6 +57,10 @@ export function messageProcessors({ service, group, brokerAddr, clock }: Process
   return {
     SEND_REPLY_MESSAGE: reply,
     SEND_REPLY_MESSAGE_V2: reply,
+    LEDGERMQ_CHECK_SEND({ extFields }, context) {
+      const header = decodeSendHeader(RequestCode.SEND_MESSAGE, extFields);
+      return service.sends.check(header, readInt(extFields, 'bodyBytes'), context);
+    },
     CONSUMER_SEND_MSG_BACK({ extFields }, context) {
       const sentBack = readSentBack(extFields, context.repeated);
       const topic = readOptionalText(extFields, 'originTopic');

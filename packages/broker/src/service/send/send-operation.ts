@@ -7,8 +7,8 @@ import type { Caller } from '../common/caller.ts';
 import { deduplicationKeyOf } from './deduplication-key.ts';
 import { IgnoredFeatures } from './ignored-features.ts';
 import { oldQueueRefusal, withLevel } from './priority-level.ts';
-import { notDone, refusalOf, refused, settling, SLAVES_MISSING } from '../common/refusal.ts';
-import type { NotDone, Refusal, Settle } from '../common/refusal.ts';
+import { DONE, notDone, refusalOf, refused, settling, SLAVES_MISSING } from '../common/refusal.ts';
+import type { Done, NotDone, Refusal, Settle } from '../common/refusal.ts';
 import type { ClientOrigin } from './retries/client-origins.ts';
 import type { ReplicationStatus } from '../../replica/group-port.ts';
 import type { OutcomeUnknown, Refused, SendOutcome } from '../../replica/outcome.ts';
@@ -17,17 +17,18 @@ import { HeldUpSends } from './retries/held-up-sends.ts';
 import type { PreparedMessage, RetriedSends } from './retries/retried-sends.ts';
 import type { TrackedSend } from './retries/tracked-send.ts';
 import { HALF_PLACE, halfMessage, withoutTransaction } from './half-message.ts';
-import type { HeldMessages } from './held-messages.ts';
+import type { HeldMessages, Holders } from './held-messages.ts';
 import type { KeyFence } from './key-fence.ts';
 import { deadLetterRefusal, propertiesRefusal } from './message-limits.ts';
 import { deadLetterProperties } from '../properties/retry-properties.ts';
 import { countFailure, messageTypeOf } from './send-counting.ts';
-import { findSendTarget } from './send-target.ts';
+import { findSendTarget, foreseenTarget } from './send-target.ts';
 import type { SendTarget, SendTargetParts } from './send-target.ts';
 import { strayKeyRefusal } from './stray-key.ts';
 import { StoredMessage } from './sent-message.ts';
 import type { SentBatch, SentMessage, StoredBatch, StoredDelay } from './sent-message.ts';
-import { initialsOf, valueOf, type StoredProperties } from '../properties/stored-properties.ts';
+import { initialsOf, valueOf } from '../properties/stored-properties.ts';
+import type { CompletedProperties, StoredProperties } from '../properties/stored-properties.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { bodyRefusal, delayedProperties, holdersOf, specOf, storedProperties } from './sent-record.ts';
 
@@ -61,6 +62,16 @@ const SMALL_BATCH_MAX = 1_024;
 /** A message of a batch that is being sent. */
 interface BatchMessage extends PreparedMessage {
   readonly key: RecordKey | null;
+}
+
+/** A single message that has passed its checks. */
+interface Admitted {
+  readonly type: 'admitted';
+  readonly stored: SentMessage;
+  readonly completed: CompletedProperties<string>;
+  readonly delay: Delay | null;
+  readonly key: RecordKey | null;
+  readonly holders: Holders | null;
 }
 
 /** With the value "false" the sender does not wait for slaves; RocketMQ's `waitStoreMsgOK`. */
@@ -105,6 +116,37 @@ export class SendOperation {
     });
   }
 
+  /** Refuses a message as `send` would, except for overload and quotas. Stores nothing, and creates or changes no topic. */
+  check(message: SentMessage, bodyBytes: number, caller: Caller): Done | Refusal {
+    const found = foreseenTarget(this.#context, this.#parts, message, caller);
+    const target = found.type === 'refused' ? found : withLevel(found, message, message.properties);
+    if (target.type === 'refused') return target;
+    const admitted = this.#lacksSlaves(message)
+      ? SLAVES_MISSING
+      : this.#admit(message, bodyBytes, target, caller);
+    return admitted.type === 'refused' ? admitted : DONE;
+  }
+
+  #admit(message: SentMessage, bodyBytes: number, target: SendTarget, caller: Caller): Admitted | Refusal {
+    const stored = target.half === true ? halfMessage(message, target) : withoutTransaction(message);
+    const completed = this.#properties.completeText(stored.properties);
+    const { properties } = completed;
+    const refusal =
+      bodyRefusal(this.#context, bodyBytes) ??
+      this.#backlogRefusal(message, target, caller) ??
+      strayKeyRefusal(this.#context.replica, target, message.sysFlag, completed, caller) ??
+      this.#ignored.refusal(target, message.sysFlag, completed) ??
+      (target.topic === message.topic ? propertiesRefusal(properties) : deadLetterRefusal(properties));
+    if (refusal !== null) return refusal;
+    const delay = this.#delayOf(message, target, completed.initials);
+    if (delay?.type === 'refused') return delay;
+    const key = deduplicationKeyOf(this.#context.replica, target, completed);
+    if (key !== null && 'type' in key) return key;
+    const holders = holdersOf(target, delay, properties);
+    const full = holders === null ? null : this.#parts.held.refusal(holders, caller.repeated === true);
+    return full ?? { type: 'admitted', stored, completed, delay, key, holders };
+  }
+
   #store(
     message: SentMessage,
     body: Buffer,
@@ -115,36 +157,14 @@ export class SendOperation {
     const fenced = this.#parts.fence.queueOf(message, caller);
     const target = typeof fenced === 'number' ? { ...named, queueId: fenced } : named;
     const half = target.half === true;
-    const stored = half ? halfMessage(message, target) : withoutTransaction(message);
-    const completed = this.#properties.completeText(stored.properties);
+    const admitted = this.#admit(message, body.length, target, caller);
+    if (admitted.type === 'refused') {
+      settle(admitted);
+      return;
+    }
+    const { stored, completed, delay, key, holders } = admitted;
     const { properties, uniqKey } = completed;
-    const refusal =
-      bodyRefusal(this.#context, body.length) ??
-      this.#backlogRefusal(message, target, caller) ??
-      strayKeyRefusal(this.#context.replica, target, message.sysFlag, completed, caller) ??
-      this.#ignored.refusal(target, message.sysFlag, completed) ??
-      (target.topic === message.topic ? propertiesRefusal(properties) : deadLetterRefusal(properties));
-    if (refusal !== null) {
-      settle(refusal);
-      return;
-    }
-    const delay = this.#delayOf(message, target, completed.initials);
-    if (delay?.type === 'refused') {
-      settle(delay);
-      return;
-    }
-    const key = deduplicationKeyOf(this.#context.replica, target, completed);
-    if (key !== null && 'type' in key) {
-      settle(key);
-      return;
-    }
     const { retried, held } = this.#parts;
-    const holders = holdersOf(target, delay, properties);
-    const full = holders === null ? null : held.refusal(holders, caller.repeated === true);
-    if (full !== null) {
-      settle(full);
-      return;
-    }
     const origin = retried.origins.of(caller);
     const ordinary = delay === null && target.topic === message.topic;
     const sent = completed.forwarded || isRetryTopic(message.topic) ? withUsedKey(stored) : stored;

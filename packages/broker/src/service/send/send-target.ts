@@ -3,6 +3,7 @@ import {
   DLQ_TOPIC_PREFIX,
   JobProperty,
   MessageProperty,
+  plainTopic,
   RETRY_TOPIC_PREFIX,
   staysInOneBrokerGroup,
   SysFlag,
@@ -42,7 +43,7 @@ export interface SendTarget {
   /** Whether the producer must commit the message before it is stored in this queue. */
   readonly half?: boolean;
   /** Absent for retries and dead letters, which have no job features. */
-  readonly placement?: JobPlacement;
+  readonly placement?: Pick<JobPlacement, 'sendRefusal'>;
 }
 
 export type SendTargetFound = SendTarget | Refusal;
@@ -132,6 +133,39 @@ export function findSendTarget(
     return { type: 'target', topic, queueId, config: topicConfig, messages, half, placement };
   if (isDeadLetter(parts, message, group)) return deadLetterTarget(parts.topics, group.groupName, caller);
   return { type: 'target', topic, queueId, config: topicConfig, messages };
+}
+
+/** As `findSendTarget`, for a message that is only checked: no quota is charged for a new topic, and no placement is chosen. */
+export function foreseenTarget(
+  context: ServiceContext,
+  parts: SendTargetParts,
+  message: SentMessage,
+  caller: Caller,
+): SendTargetFound {
+  const { topic } = message;
+  if (topic.startsWith(RETRY_TOPIC_PREFIX))
+    return refused('forbidden', 'a send to a retry topic cannot be checked');
+  if (context.replica.topics.get(topic) === undefined && parts.topics.mayCreate(message)) {
+    validateTopic(topic);
+    const config = plainTopic(topic, 1, TopicPerm.read | TopicPerm.write);
+    return (
+      headerRefusal(message) ?? {
+        type: 'target',
+        topic,
+        queueId: 0,
+        config,
+        messages: context.replica.proposer,
+      }
+    );
+  }
+  const found = findSendTarget(context, parts, message, caller);
+  const { placement } = parts.topics;
+  return found.type === 'refused'
+    ? found
+    : {
+        ...found,
+        placement: { sendRefusal: (config, features) => placement.spreadRefusal(config, features) },
+      };
 }
 
 /** Of the outputs of steps and the messages of schedules, only the latter work in any broker group, unless they have a sharding key. */

@@ -58,9 +58,14 @@ export class JobPlacement {
   }
 
   /** Null if a message may use a feature that each broker group applies by itself. @param features such as "priorities" */
-  sendRefusal({ topicName, attributes }: TopicConfig, features: string): Refusal | null {
+  sendRefusal(config: TopicConfig, features: string): Refusal | null {
+    this.use(config.topicName);
+    return this.spreadRefusal(config, features);
+  }
+
+  /** As `sendRefusal`, without an effect on the topic. */
+  spreadRefusal({ topicName, attributes }: TopicConfig, features: string): Refusal | null {
     if (PLACEMENT in attributes) return null;
-    this.use(topicName);
     const { replica, siblings, retiring } = this.#context;
     // The applications of the previous release go on until the upgrade is finalized.
     if (replica.clusterVersion < Since.SPREAD_REFUSES_JOBS || retiring()) return null;

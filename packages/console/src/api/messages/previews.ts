@@ -1,10 +1,12 @@
-import { brokersOf } from '@ledgermq/client/internal';
+import type { MessageInit } from '@ledgermq/client';
+import { brokersOf, isUnknownRequest, prepareSend } from '@ledgermq/client/internal';
+import type { PreparedSend, TopicRoute } from '@ledgermq/client/internal';
 import { countOf } from '@ledgermq/platform';
-import { deduplicationWindowMs, hasPriorities, isSystemGroup, validateTopic } from '@ledgermq/protocol';
+import { isSystemGroup, queueOfShardingKey, RequestCode } from '@ledgermq/protocol';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Problem } from '../../errors.ts';
 import type { Call } from '../route.ts';
-import type { NewMessage } from '../schemas/messaging.ts';
+import { noQueueIn, routingKeyOf } from './sending.ts';
 
 const NAMED_MAX = 5;
 const RECHECK_MS_MAX = 100;
@@ -19,51 +21,68 @@ export function isNewTopic({ caller: { cluster } }: Call, topic: string): Promis
   return Promise.race([asking, delay(RECHECK_MS_MAX, false, { ref: false })]);
 }
 
-/** What a dry run adds to the effect of a send: who would get the message. @throws Problem if its topic would refuse it */
-export async function previewSend(
-  call: Call,
-  topic: string,
-  message: NewMessage,
-): Promise<{ isNew: boolean; readers: string; warnings: string[] }> {
-  validateTopic(topic);
-  const route = await call.caller.cluster.routes.refresh(topic);
-  await requireFeatures(call, topic, brokersOf(route?.publishQueues ?? []), message);
-  if (route === null)
-    return {
-      isNew: true,
-      readers: '',
-      warnings: [`there is no topic ${topic}; the send creates it, if the nodes allow that`],
-    };
-  const groups = await consumersOf(call, topic, brokersOf(route.subscribeQueues));
-  if (groups === null || groups.length === 0)
-    return { isNew: false, readers: '', warnings: groups === null ? [] : [`no group consumes ${topic} yet`] };
-  const readers = groups.length > NAMED_MAX ? countOf(groups.length, 'consumer group') : groups.join(', ');
-  return { isNew: false, readers: `, for ${readers}`, warnings: [] };
+interface SendPreview {
+  readonly isNew: boolean;
+  /** Who would get the message, as the end of a sentence. */
+  readonly readers: string;
+  readonly warnings: string[];
+  readonly msgId: string;
+  /** Would store the message. */
+  readonly brokerName: string;
 }
 
-/** Such a message creates no topic. A user who may send need not have `Get` on the topic, and then gets no answer to this. */
-async function requireFeatures(
-  { caller, gaps }: Call,
-  topic: string,
-  brokers: readonly string[],
-  { priority, deduplicationKey, shardingKey }: NewMessage,
-): Promise<void> {
-  if (priority === undefined && deduplicationKey === undefined) return;
-  if (priority !== undefined && shardingKey !== undefined)
-    throw new Problem('invalid-request', 'give priority or shardingKey, not both');
-  if (brokers.length === 0)
+/** Lets the producer and a broker check a message as they do in its send. @throws the error of that send */
+export async function previewSend(call: Call, message: MessageInit, chosen?: string): Promise<SendPreview> {
+  const { topic, priority, deduplicationKey } = message;
+  const { cluster, producer } = call.caller;
+  const { msgId, header } = prepareSend(producer, message);
+  const route = await cluster.routes.refresh(topic);
+  if (route === null && (priority ?? deduplicationKey) !== undefined)
     throw new Problem(
       'not-found',
-      `no topic ${topic} takes sends, and a message with a priority or a deduplication key creates none`,
+      `there is no topic ${topic}, and a message with a priority or a deduplication key creates none`,
     );
-  const places = await gaps.optional('features of the topic', () =>
-    gaps.fromBrokers((name) => caller.admin.topics.find(topic, [name]), brokers),
-  );
-  for (const { config } of places?.flat() ?? []) {
-    if (priority !== undefined && !hasPriorities(config.attributes))
-      throw new Problem('refused', `${topic} has no priorities; give it priorityLevels`);
-    if (deduplicationKey !== undefined && deduplicationWindowMs(config.attributes) === null)
-      throw new Problem('refused', `${topic} ignores deduplication keys; give it a deduplicationWindowMs`);
+  const candidates = route === null ? await cluster.brokers() : candidatesOf(route, message);
+  if (chosen !== undefined && !candidates.includes(chosen)) throw noQueueIn(chosen);
+  const checks = (chosen === undefined ? candidates : [chosen]).map((name) => checkAt(call, name, header));
+  // A send, too, goes on to another broker group.
+  const { brokerName, warnings } = await Promise.any(checks).catch(({ errors }: AggregateError) => {
+    throw errors[0] ?? new Problem('unavailable', `no broker group takes sends to ${topic} now`);
+  });
+  const preview = { isNew: route === null, readers: '', warnings, msgId, brokerName };
+  if (route === null) {
+    warnings.push(`there is no topic ${topic}; the send creates it`);
+    return preview;
+  }
+  const groups = await consumersOf(call, topic, brokersOf(route.subscribeQueues));
+  if (groups?.length === 0) warnings.push(`no group consumes ${topic} yet`);
+  if (groups === null || groups.length === 0) return preview;
+  const readers = groups.length > NAMED_MAX ? countOf(groups.length, 'consumer group') : groups.join(', ');
+  return { ...preview, readers: `, for ${readers}` };
+}
+
+/** The broker groups to which a producer could send a message. Those of a topic that takes no sends tell why. */
+function candidatesOf(
+  route: Pick<TopicRoute, 'keyQueues' | 'subscribeQueues'>,
+  message: MessageInit,
+): readonly string[] {
+  const key = routingKeyOf(message);
+  const keyed = key === undefined ? undefined : queueOfShardingKey(route.keyQueues, key);
+  if (keyed !== undefined) return [keyed.brokerName];
+  return brokersOf(route.keyQueues.length > 0 ? route.keyQueues : route.subscribeQueues);
+}
+
+async function checkAt(
+  { caller, signal }: Call,
+  brokerName: string,
+  header: PreparedSend['header'],
+): Promise<Pick<SendPreview, 'brokerName' | 'warnings'>> {
+  try {
+    await caller.cluster.call(brokerName, RequestCode.LEDGERMQ_CHECK_SEND, header, { hedged: true, signal });
+    return { brokerName, warnings: [] };
+  } catch (error) {
+    if (!isUnknownRequest(error)) throw error;
+    return { brokerName, warnings: [`${brokerName} cannot check a message in advance, and may refuse it`] };
   }
 }
 

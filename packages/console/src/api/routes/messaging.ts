@@ -1,5 +1,5 @@
 import { BodyText, withPriorities } from '@ledgermq/admin';
-import type { MessageQueue } from '@ledgermq/client';
+import type { MessageInit, MessageQueue, SendResult } from '@ledgermq/client';
 import {
   brokersOf,
   ledgermq,
@@ -27,13 +27,19 @@ import { Problem } from '../../errors.ts';
 import { encodingOf } from '../messages/body.ts';
 import { contentOf, restoredContent, shownJobFields } from '../messages/masking.ts';
 import { isNewTopic, previewReceive, previewSend } from '../messages/previews.ts';
+import { noQueueIn, sendIdOf, sendOnce } from '../messages/sending.ts';
 import { contentFlags, flagsOf, PROPERTY_GROWTH } from '../messages/summary.ts';
 import { requireTags } from '../messages/tags.ts';
 import { MEMORY_WAIT_MS, noMemory } from '../request-memory.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { NewMessage, Receive, ReceivedMessages, SentMessage, Settle, Settled } from '../schemas/messaging.ts';
-import { SendPath, SubscriptionPath, type ReceivedMessage as MessageJson } from '../schemas/messaging.ts';
+import {
+  SendPath,
+  SendQuery,
+  SubscriptionPath,
+  type ReceivedMessage as MessageJson,
+} from '../schemas/messaging.ts';
 
 type ReceiveCall = Call<Static<typeof SubscriptionPath>, unknown, Receive>;
 
@@ -73,13 +79,14 @@ export const messagingRoutes: readonly Route[] = [
     summary: 'Send a message; the response comes when a majority has it on disk',
     params: SendPath,
     ...TRAFFIC,
+    query: SendQuery,
     body: NewMessage,
     bodyBytesMax: SEND_BYTES_MAX,
     answer: SentMessage,
     async handle(call) {
-      const { params, query, body: message, caller, signal } = call;
-      const [{ topic }, { dryRun = false }] = [params, query];
-      const { tag, keys, shardingKey, deduplicationKey, brokerName, delayMs } = message;
+      const { params, query, body: message } = call;
+      const [{ topic }, { dryRun = false, sendId }] = [params, query];
+      const { tag, keys, shardingKey, priority, deduplicationKey, brokerName, delayMs } = message;
       if (brokerName !== undefined && shardingKey !== undefined)
         throw new Problem('invalid-request', 'give brokerName or shardingKey, not both');
       // Only the broker group that has seen a key can recognise it.
@@ -92,10 +99,23 @@ export const messagingRoutes: readonly Route[] = [
         isNew ? `creates the topic ${topic}, and ${stores} in it` : `${stores} in ${topic}`;
       // The command would store the masks.
       const command = isRestored ? null : sendCommand(topic, message);
+      const init = {
+        topic,
+        ...content,
+        tags: tag,
+        keys,
+        shardingKey,
+        priority,
+        deduplicationKey,
+        delayTimeMs: delayMs,
+      };
       if (dryRun) {
-        const { isNew, readers, warnings } = await previewSend(call, topic, message);
+        const { isNew, readers, warnings, ...place } = await previewSend(call, init, brokerName);
         const unless = deduplicationKey === undefined ? '' : ', unless it is a duplicate';
-        return { dryRun, effect: effect(isNew) + readers + unless, warnings, command };
+        return {
+          ...{ dryRun, effect: effect(isNew) + readers + unless, warnings, command },
+          sendId: sendIdOf(call, place.msgId, place.brokerName),
+        };
       }
       const isNew = await isNewTopic(call, topic);
       const warnings = isNew
@@ -109,23 +129,7 @@ export const messagingRoutes: readonly Route[] = [
         sendStatus,
         attempts,
         duplicate = false,
-      } = await caller.producer.send(
-        {
-          topic,
-          ...content,
-          tags: tag,
-          keys,
-          shardingKey,
-          priority: await priorityOf(call, topic, message),
-          deduplicationKey,
-          delayTimeMs: delayMs,
-        },
-        {
-          signal,
-          messageQueueSelector:
-            brokerName === undefined ? undefined : (queues) => queueOf(queues, brokerName),
-        },
-      );
+      } = await (sendId === undefined ? send(call, init, message) : sendOnce(call, sendId, init));
       return {
         ...{ msgId, offsetMsgId, brokerName: messageQueue.brokerName, queueId: messageQueue.queueId },
         ...{ queueOffset, sendStatus, attempts, duplicate, dryRun, warnings, command },
@@ -367,11 +371,21 @@ function leaseOf(receipt: string): Lease & { readonly brokerName: string } {
   return { queueId: Number(queueId), queueOffset: Number(queueOffset), lease: Number(lease), brokerName };
 }
 
+async function send(call: Call, init: MessageInit, message: NewMessage): Promise<SendResult> {
+  const { brokerName } = message;
+  return call.caller.producer.send(
+    { ...init, priority: await priorityOf(call, init.topic, message) },
+    {
+      signal: call.signal,
+      messageQueueSelector: brokerName === undefined ? undefined : (queues) => queueOf(queues, brokerName),
+    },
+  );
+}
+
 function queueOf(queues: readonly MessageQueue[], brokerName: string): MessageQueue {
   const own = queues.filter((queue) => queue.brokerName === brokerName);
   const queue = own[randomInt(Math.max(1, own.length))];
-  if (queue === undefined)
-    throw new Problem('refused', `the topic has no writable queue in ${brokerName} now`);
+  if (queue === undefined) throw noQueueIn(brokerName);
   return queue;
 }
 

@@ -4,6 +4,7 @@ import {
   answer,
   BrokerName,
   CHANGE,
+  ChangeQuery,
   count,
   flag,
   GroupName,
@@ -47,6 +48,17 @@ export const CONTENT = {
 
 export const SendPath = input({ topic: TargetTopicName });
 
+const SendId = Type.Optional(
+  Type.String({
+    description:
+      'A dry run returns it. Sends of that message with it may be repeated, and store the message once.',
+    pattern: '^[0-9A-F]{32}\\.[0-9a-f]{16}\\.[\\w-]+$',
+    maxLength: 1_024,
+  }),
+);
+
+export const SendQuery = input({ ...ChangeQuery.properties, sendId: SendId });
+
 export const NewMessage = input({
   ...CONTENT,
   deduplicationKey: Type.Optional(
@@ -78,8 +90,12 @@ const Sent = Type.Object({
   ),
 });
 
-/** A dry run has only the fields of a change. */
-export const SentMessage = answer('SentMessage', { ...Type.Partial(Sent).properties, ...CHANGE });
+/** A dry run has only `sendId` and the fields of a change. */
+export const SentMessage = answer('SentMessage', {
+  ...Type.Partial(Sent).properties,
+  sendId: SendId,
+  ...CHANGE,
+});
 export type SentMessage = Static<typeof SentMessage>;
 
 export const SubscriptionPath = input({ group: GroupName, topic: TopicName });

@@ -2,9 +2,12 @@
 export class ApiError extends Error {
   readonly status: number;
   readonly title: string;
+  /** Of a change: neither the console nor the cluster has said that nothing was changed. */
+  readonly mayHaveHappened: boolean;
 
-  constructor(status: number, title: string, detail: string) {
+  constructor(status: number, title: string, detail: string, code?: string) {
     super(detail);
+    this.mayHaveHappened = code === undefined || (status >= 500 && code !== 'unavailable');
     this.status = status;
     this.title = title;
   }
@@ -32,8 +35,16 @@ export interface ApiRequest extends RequestOptions {
 
 async function problemOf(response: Response): Promise<ApiError> {
   // A proxy in between may answer with something other than JSON.
-  const { title, detail } = (await response.json().catch(() => ({}))) as { title?: string; detail?: string };
-  return new ApiError(response.status, title ?? `HTTP ${response.status}`, detail ?? response.statusText);
+  const { title, detail, code } = (await response.json().catch(() => ({}))) as Record<
+    string,
+    string | undefined
+  >;
+  return new ApiError(
+    response.status,
+    title ?? `HTTP ${response.status}`,
+    detail ?? response.statusText,
+    code,
+  );
 }
 
 export function asApiError(error: unknown): ApiError {

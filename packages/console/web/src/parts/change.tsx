@@ -27,6 +27,8 @@ interface ChangeProps<Effect> {
   readonly details?: (effect: Effect) => ComponentChildren;
   /** What to announce afterwards, if the change has more to say than its effect. */
   readonly outcome?: (effect: Effect) => Outcome;
+  /** The query, from a preview, with which a repetition of the change has no second effect. */
+  readonly once?: (effect: Effect) => string;
   readonly onDone?: (effect: Effect) => void;
   /** The fields. */
   readonly children?: ComponentChildren;
@@ -101,6 +103,7 @@ export function ChangeDialog<Effect extends Change>({
   change,
   details,
   outcome,
+  once,
   onDone,
   onClose,
   children,
@@ -113,6 +116,8 @@ export function ChangeDialog<Effect extends Change>({
   const effect = preview?.effect ?? null;
   const error = failure ?? preview?.error ?? null;
   const isReady = effect !== null && !readOnly && !busy;
+  /** The queries of `once` under which the change may have been made, by its request as JSON. */
+  const [inDoubt] = useState(() => new Map<string, string>());
   /** A long change goes on after its dialog is closed. */
   const isOpen = useRef(true);
   useEffect(
@@ -126,9 +131,12 @@ export function ChangeDialog<Effect extends Change>({
     if (change === null || !isReady) return;
     setBusy(true);
     setFailure(null);
+    const about = JSON.stringify(change);
+    const query = inDoubt.get(about) ?? once?.(effect);
+    const asked = query === undefined ? change : withQuery(change, query);
     try {
       const done = await request<Effect>(
-        effect.destroys === undefined ? change : withQuery(change, `confirmed=${preview?.shown ?? 0}`),
+        effect.destroys === undefined ? asked : withQuery(asked, `confirmed=${preview?.shown ?? 0}`),
       );
       if (isOpen.current) {
         onClose();
@@ -137,6 +145,7 @@ export function ChangeDialog<Effect extends Change>({
       announceChange(outcome?.(done) ?? outcomeOf(title, done, effect));
     } catch (thrown) {
       const failed = asApiError(thrown);
+      if (query !== undefined && failed.mayHaveHappened) inDoubt.set(about, query);
       if (!isOpen.current) announceChange({ tone: 'critical', title: failed.title, text: failed.message });
       setFailure(failed);
       setBusy(false);
@@ -165,6 +174,9 @@ export function ChangeDialog<Effect extends Change>({
           )}
         </div>
         {error !== null && <Failure error={error} />}
+        {inDoubt.has(JSON.stringify(change)) && (
+          <p>This may have worked. Press {confirm} again to be sure: it takes effect only once.</p>
+        )}
         {readOnly && (
           <p class="muted">This console is read-only: it shows the effect, and changes nothing.</p>
         )}

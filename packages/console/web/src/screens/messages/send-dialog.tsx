@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import type { Message, NewMessage, SentMessage } from '../../data/api.ts';
 import type { Outcome } from '../../data/http.ts';
 import { locate } from '../../data/route.ts';
+import { BodyEditor } from '../../parts/body-editor.tsx';
 import { ChangeDialog } from '../../parts/change.tsx';
 import { Field, useFields } from '../../parts/fields.tsx';
 import { isText, MaskHint } from './body.tsx';
@@ -38,7 +39,7 @@ function outcomeOf({ brokerName, msgId, offsetMsgId, sendStatus, duplicate }: Se
 }
 
 export function SendDialog({ topic, original, onClose }: SendProps): VNode {
-  const [fields, bound] = useFields({
+  const [fields, bound, setFields] = useFields({
     body: original?.body.content ?? '',
     tag: original?.tag ?? '',
     keys: original?.keys.join(' ') ?? '',
@@ -65,10 +66,11 @@ export function SendDialog({ topic, original, onClose }: SendProps): VNode {
         fields.body === '' ? null : { method: 'POST', path: locate(['topics', topic, 'messages']), body }
       }
       outcome={outcomeOf}
+      once={({ sendId }) => `sendId=${sendId}`}
       onClose={onClose}
     >
       <Field label={original === undefined || isText(original.body) ? 'Body' : 'Body, in base64'}>
-        <textarea rows={6} required spellcheck={false} {...bound('body')} />
+        <BodyEditor value={fields.body} onChange={(edited) => setFields({ body: edited })} />
       </Field>
       {original?.body.masked === true && <MaskHint />}
       <div class="fields">
