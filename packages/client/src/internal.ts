@@ -105,3 +105,5 @@ export { isRecord, requireNames, type Names } from './options/option-names.ts';
 export { portsWithTls } from './options/tls-option.ts';
 export { messageFault } from './producer/outgoing-message.ts';
 export { refusesBacklog } from './producer/send-answer.ts';
+export * from './producer/prepared-send.ts';
+export type { TopicRoute } from './network/route-cache.ts';

@@ -48,6 +48,7 @@ export class Tables {
   readonly leases: LeaseTable = new LeaseTable(() => this.configuration.rules, this.limits);
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly leaseAttempts: Receipts = this.leases.attempts;
+  readonly leaseLetters: Receipts = this.leases.letters;
   readonly users: UserTable = new UserTable();
   readonly unanswered: UnansweredSends = new UnansweredSends();
   readonly claimedCopies: ClaimedCopies = new ClaimedCopies();

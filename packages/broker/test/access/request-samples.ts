@@ -238,6 +238,10 @@ function administration(): Sample[] {
   const groups = json({ groupConfigList: [{ groupName: 'a' }, { groupName: 'b' }] });
   return [
     sample(RequestCode.LEDGERMQ_AUTO_CREATE_TOPIC, ['Pub Topic:first'], { topic: 'first', queueNums: '4' }),
+    sample(RequestCode.LEDGERMQ_CHECK_SEND, [PUB_T], {
+      ...encodeSendHeaderV1(sendHeader({ topic: 'T' })),
+      bodyBytes: '5',
+    }),
     sample(17, ['Create Topic:A'], topicFields('A')),
     sample(18, ['Create Topic:A', 'Create Topic:B'], {}, json({ topicConfigList })),
     sample(RequestCode.LEDGERMQ_GUARD_KEYS, ['Create,Update Topic:A'], { topic: 'A', json: '[]' }),

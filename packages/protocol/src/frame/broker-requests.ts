@@ -8,6 +8,7 @@ const RULES = {
   SEND_MESSAGE: { place: 'proposals', repeat: 'if-recognised', needs: [['Pub', 'topic', 'topic']] },
   SEND_MESSAGE_V2: { place: 'proposals', repeat: 'if-recognised', needs: [['Pub', 'topic', 'b']] },
   SEND_BATCH_MESSAGE: { place: 'proposals', repeat: 'if-recognised', needs: [['Pub', 'topic', 'b']] },
+  LEDGERMQ_CHECK_SEND: { place: 'stored', repeat: 'safe', needs: [['Pub', 'topic', 'topic']] },
   CONSUMER_SEND_MSG_BACK: {
     place: 'proposals',
     repeat: 'if-recognised',

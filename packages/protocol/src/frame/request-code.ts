@@ -174,6 +174,8 @@ export const RequestCode = {
   LEDGERMQ_EXCHANGE_USERS: 32_005,
   /** LedgerMQ only: creates `topic` with up to `queueNums` queues, if a send would create it. */
   LEDGERMQ_AUTO_CREATE_TOPIC: 32_006,
+  /** LedgerMQ only, with the header of SEND_MESSAGE and `bodyBytes`: refuses as that send would, and stores nothing. */
+  LEDGERMQ_CHECK_SEND: 32_020,
   /** LedgerMQ only, between the replicas of a broker group: which members of consumer groups are connected there, and since when. */
   LEDGERMQ_FIND_MEMBERS: 32_008,
   /** LedgerMQ only: the clock, settings and certificates of a node. */
