@@ -71,6 +71,19 @@ export type MQErrorCode =
    */
   | 'ERR_MQ_TIMEOUT'
   /**
+   * The message of a `request` became a dead letter, and no other consumer group is still at work on it. `group`, `reason` and
+   * `error` are those of the letter.
+   *
+   * Report the failure. The handler has run, so it may have done a part of its work.
+   */
+  | 'ERR_MQ_DEAD_LETTER'
+  /**
+   * A `request` was not stored, because its topic has had a message with its `deduplicationKey`. Only the first one gets a reply.
+   *
+   * Look up the result where the handler keeps it, or use another key.
+   */
+  | 'ERR_MQ_DUPLICATE'
+  /**
    * Nothing was sent. A send waited until its deadline for `maxInFlight`, `maxInFlightBytes`, earlier sends
    * of its sharding key, an overloaded broker group or a congested connection. Or `maxInFlight` requests are
    * waiting for replies.
@@ -80,9 +93,9 @@ export type MQErrorCode =
   | 'ERR_MQ_TOO_MANY'
   /**
    * A `Worker` or `SimpleConsumer` was started with a cluster that has no leases, such as Apache RocketMQ.
-   * Or the outputs of a handler would belong to another broker group than its message.
+   * Or the outputs of a handler would belong to another broker group than its message. Or the broker cannot `recall` by key.
    *
-   * Use `Consumer`; or move the topics together, as the message says.
+   * Use `Consumer`; or move the topics together, as the message says; or recall with a handle.
    */
   | 'ERR_MQ_NOT_SUPPORTED'
   /**
@@ -213,6 +226,27 @@ export class RemotingTimeoutException extends MQError {
 
   constructor(message: string, details: MQErrorDetails) {
     super('ERR_MQ_TIMEOUT', message, details);
+  }
+}
+
+/** The message of a `request` became a dead letter, so no reply will come. */
+export class DeadLetterException extends MQError {
+  static {
+    identify(this, 'DeadLetterException');
+  }
+
+  /** The consumer group that has given the message up. */
+  readonly group: string;
+  /** `exhausted`: its last attempt has failed. `rejected`: the handler wanted no further attempt. */
+  readonly reason: 'exhausted' | 'rejected';
+  /** The error of the last attempt. Null if there is none, or if the requester cannot read the dead letters of the group. */
+  readonly error: string | null;
+
+  constructor(message: string, letter: Pick<DeadLetterException, 'group' | 'reason' | 'error'>) {
+    super('ERR_MQ_DEAD_LETTER', message, { outcome: 'unknown', retryable: false });
+    this.group = letter.group;
+    this.reason = letter.reason;
+    this.error = letter.error;
   }
 }
 

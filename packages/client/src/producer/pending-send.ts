@@ -27,7 +27,8 @@ export interface SendResult {
   readonly attempts: number;
   /**
    * The handle with which `recall` cancels a message that was sent with `delayTimeMs` or `deliverTimeMs`. A
-   * duplicate and a message in a transaction have none, and a message that is due at once may have none.
+   * duplicate has that of the first message. A message in a transaction has none, and one that is due at once
+   * may have none.
    */
   readonly recallHandle?: string;
   /**

@@ -5,7 +5,8 @@ import type { ShutdownOptions, StartOptions } from '../options/config.ts';
 import { snapshotOf } from './message-input.ts';
 import type { MessageInit, ValueInit } from './outgoing-message.ts';
 import type { ProducerOptions, SendOptions } from './producer-options.ts';
-import { recallMessage } from './recall.ts';
+import type { RecallKey, RecallOutcome } from './recall-by-key.ts';
+import { recallMessage, recallNamed } from './recall.ts';
 import { RequestReply, type ReplyInit } from './request-reply.ts';
 import type { SendResult } from './pending-send.ts';
 import { listResults } from './list-results.ts';
@@ -121,6 +122,8 @@ export class DefaultMQProducer implements AsyncDisposable {
    * Sends a message and resolves with its reply, which a consumer sends with `reply`. `timeout` includes the reply.
    *
    * @throws RemotingTimeoutException if no reply arrives in time.
+   * @throws DeadLetterException if the message becomes a dead letter.
+   * @throws MQClientException ERR_MQ_DUPLICATE if the topic has had its `deduplicationKey`.
    */
   request(message: MessageInit, options?: SendOptions): Promise<MessageExt>;
   /**
@@ -128,6 +131,8 @@ export class DefaultMQProducer implements AsyncDisposable {
    * `timeout` includes the reply.
    *
    * @throws RemotingTimeoutException if no reply arrives in time.
+   * @throws DeadLetterException if the message becomes a dead letter.
+   * @throws MQClientException ERR_MQ_DUPLICATE if the topic has had its `deduplicationKey`.
    */
   request<T>(topic: Topic<unknown, T>, message: ValueInit<T>, options?: SendOptions): Promise<MessageExt>;
   async request<T>(
@@ -159,8 +164,16 @@ export class DefaultMQProducer implements AsyncDisposable {
    *
    * @throws MQBrokerException if it is too late.
    */
-  async recall(recallHandle: string): Promise<void> {
-    await recallMessage(this.#sender, recallHandle);
+  recall(recallHandle: string): Promise<void>;
+  /**
+   * Cancels the delayed messages that were sent or emitted to a topic with a deduplication key, also after the
+   * topic's deduplication window. Resolves with what became of the latest one, and does not reject if it is too
+   * late. It is safe to repeat. The key stays taken until its window ends.
+   */
+  recall(key: RecallKey): Promise<RecallOutcome>;
+  async recall(which: string | RecallKey): Promise<RecallOutcome | void> {
+    if (typeof which === 'object' && which !== null) return recallNamed(this.#sender, which);
+    await recallMessage(this.#sender, which);
   }
 
   /**

@@ -1,6 +1,10 @@
+import { sleep } from '@ledgermq/platform';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
+import { MQError, shutDownError } from '../errors.ts';
 import { requireSuccess } from '../network/broker-requests.ts';
+import { pauseMs, type Setback } from '../network/retry-policy.ts';
 import { badMessage } from './outgoing-message.ts';
+import { readRecallKey, recallByKey, type RecallKey, type RecallOutcome } from './recall-by-key.ts';
 import type { Sender } from './sender.ts';
 
 /** Asks the broker that stores a delayed message to remove it. */
@@ -17,4 +21,23 @@ export async function recallMessage(sender: Sender, recallHandle: string): Promi
   const limits = { timeoutMs: sendMsgTimeout };
   const command = createRequest(RequestCode.RECALL_MESSAGE, fields);
   requireSuccess(await sender.requests.request(brokerName, command, limits));
+}
+
+/** Like a send, it waits until `retryDeadline` for a broker group that is busy, down or without a master. */
+export async function recallNamed(sender: Sender, given: RecallKey): Promise<RecallOutcome> {
+  const key = readRecallKey(given);
+  const { core, requests, config, clock } = sender;
+  const deadline = clock.monotonic() + config.retryDeadline;
+  await sender.start({ timeout: config.retryDeadline });
+  const retry = (setback: Setback): number => (setback === 'in-doubt' ? deadline - clock.monotonic() : 0);
+  const ports = { routes: core.routes, requests, limits: { timeoutMs: config.sendMsgTimeout, retry } };
+  for (let pauses = 0; ; pauses += 1) {
+    try {
+      return await recallByKey(ports, key);
+    } catch (error) {
+      if (!(error instanceof MQError && error.retryable) || clock.monotonic() >= deadline) throw error;
+    }
+    await sleep(clock, pauseMs(pauses));
+    if (core.stopped.aborted) throw shutDownError('unknown');
+  }
 }

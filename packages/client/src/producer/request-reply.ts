@@ -2,6 +2,7 @@ import { atDeadline } from '@ledgermq/platform';
 import {
   createRequest,
   createResponse,
+  decodeDeadRequest,
   encodeCommand,
   encodeHostAddress,
   encodeProperties,
@@ -15,7 +16,9 @@ import {
   RequestCode,
   ResponseCode,
   splitHostPort,
+  WANTS_FAILURES,
   writeRecord,
+  type DeadRequest,
   type ExtFields,
   type HostAddress,
   type RemotingCommand,
@@ -36,6 +39,7 @@ import { refuseForeignFields } from './foreign-fields.ts';
 import { readProperties } from './message-input.ts';
 import { badMessage, type MessageInit } from './outgoing-message.ts';
 import type { SendOptions } from './producer-options.ts';
+import { deadRequest, duplicateRequest, errorOfLetter } from './request-errors.ts';
 import type { Sender } from './sender.ts';
 import { isRequesterGone, UndeliveredReplies } from './undelivered-replies.ts';
 
@@ -49,6 +53,7 @@ export interface ReplyInit {
 
 interface Waiting {
   readonly arrived: (reply: MessageExt) => void;
+  readonly died: (notice: DeadRequest) => void;
   /** The send of the request has failed. */
   readonly cancel: () => void;
 }
@@ -93,9 +98,9 @@ export class RequestReply {
         type: 'producer-full',
       });
     }
-    const correlationId = this.#sender.newId();
+    const correlationId = WANTS_FAILURES + this.#sender.newId();
     let outcome: SendOutcome = 'unavailable';
-    const reply = this.#replyTo(correlationId, deadline, signal, () => outcome);
+    const reply = this.#replyTo(correlationId, message.topic, deadline, signal, () => outcome);
     // The brokers must know this client to forward the reply to it.
     await Promise.race([reply, core.heartbeatNew()]);
     const marks = {
@@ -108,7 +113,11 @@ export class RequestReply {
     };
     outcome = 'unknown';
     const leftMs = Math.max(0, deadline - clock.monotonic());
-    const sent = this.#sender.send(message, { ...options, timeout: leftMs }, marks);
+    const sent = this.#sender.send(message, { ...options, timeout: leftMs }, marks).then((result) => {
+      // The key of an earlier attempt of this send may have moved to another broker group, which cannot tell whose it is.
+      const mayBeOwn = result.attempts > 1 && result.offsetMsgId === '';
+      if (result.duplicate === true && !mayBeOwn) throw duplicateRequest(message.topic);
+    });
     sent.catch(() => this.#waiting.get(correlationId)?.cancel());
     // The reply may be faster than the response to the send.
     return Promise.race([reply, sent.then(() => reply)]);
@@ -200,11 +209,13 @@ export class RequestReply {
   /** @param outcome whether the request may have been stored by now. */
   #replyTo(
     correlationId: string,
+    topic: string,
     deadline: number,
     signal: AbortSignal | null,
     outcome: () => SendOutcome,
   ): Promise<MessageExt> {
-    const { clock, core } = this.#sender;
+    const { clock, core, requests } = this.#sender;
+    let letter: DeadRequest | null = null;
     const reply = new Promise<MessageExt>((resolve, reject) => {
       const fail = (error: Error): void => {
         leave();
@@ -212,7 +223,10 @@ export class RequestReply {
       };
       const endings = [
         atDeadline(clock, deadline, () => {
-          fail(new RemotingTimeoutException('no reply arrived in time', { outcome: outcome() }));
+          const cause = letter === null ? undefined : deadRequest(letter, null);
+          if (cause !== undefined && letter?.isFinal === true) return fail(cause);
+          const text = `no reply arrived in time${cause === undefined ? '' : `; ${cause.message}`}`;
+          fail(new RemotingTimeoutException(text, { outcome: outcome(), cause }));
         }),
         onAbort(core.stopped, () => fail(shutDownError(outcome()))),
       ];
@@ -231,7 +245,14 @@ export class RequestReply {
         leave();
         resolve(message);
       };
-      this.#waiting.set(correlationId, { arrived, cancel: leave });
+      const died = (notice: DeadRequest): void => {
+        // A consumer may have sent a copy with the same correlation id to another topic.
+        if (notice.topic !== topic || letter?.isFinal === true) return;
+        letter = notice;
+        if (notice.isFinal)
+          void errorOfLetter(requests, notice).then((error) => fail(deadRequest(notice, error)));
+      };
+      this.#waiting.set(correlationId, { arrived, died, cancel: leave });
     });
     // The send may fail first.
     reply.catch(() => undefined);
@@ -239,8 +260,11 @@ export class RequestReply {
   }
 
   #onReply(request: RemotingCommand, connection: Connection): void {
-    const reply = replyOf(request);
-    this.#waiting.get(reply.properties.get(MessageProperty.CORRELATION_ID) ?? '')?.arrived(reply);
+    const notice = decodeDeadRequest(request.extFields);
+    if (notice === null) {
+      const reply = replyOf(request);
+      this.#waiting.get(reply.properties.get(MessageProperty.CORRELATION_ID) ?? '')?.arrived(reply);
+    } else this.#waiting.get(notice.correlationId)?.died(notice);
     connection.write(encodeCommand(createResponse(request, ResponseCode.SUCCESS)));
   }
 }

@@ -8,6 +8,13 @@ import {
   type TimerEnding,
   type TimerList,
 } from '@ledgermq/protocol';
+import { throughOutage } from '../../network/retry-policy.ts';
+import {
+  readRecallKey,
+  recallByKey,
+  type RecallKey,
+  type RecallOutcome,
+} from '../../producer/recall-by-key.ts';
 import type { Gaps } from '../gaps.ts';
 import { ELECTION_MS, type Cluster } from '../cluster.ts';
 import { notPossible } from '../errors.ts';
@@ -16,6 +23,8 @@ import type { StoredMessage } from './stored-message.ts';
 export interface EarliestTimers extends Pick<TimerList, 'total' | 'counts'> {
   readonly timers: readonly (ListedTimer & { readonly brokerName: string })[];
 }
+
+const RECALL_MS = 5_000;
 
 /** Delayed messages and retries that wait for their time. */
 export class Timers {
@@ -51,6 +60,13 @@ export class Timers {
     await this.#cluster.call(message.brokerName, RequestCode.LEDGERMQ_END_TIMER, header, {
       retryMs: ELECTION_MS,
     });
+  }
+
+  /** Drops the delayed messages with a deduplication key. */
+  async recall(key: RecallKey): Promise<RecallOutcome> {
+    const { routes, requests } = this.#cluster;
+    const limits = { timeoutMs: RECALL_MS, hedged: false, retry: throughOutage(ELECTION_MS, RECALL_MS) };
+    return recallByKey({ routes, requests, limits }, readRecallKey(key));
   }
 }
 
