@@ -139,3 +139,4 @@ export {
   type AclTask,
 } from './users/acl-changes.ts';
 export { addUser, updateUser, rotateSecret, deleteUser } from './users/user-changes.ts';
+export { cancelByKey } from './messages/cancel-by-key.ts';

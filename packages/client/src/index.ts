@@ -27,6 +27,7 @@ export type { MessageDetails, MessageInit, ValueInit } from './producer/outgoing
 export type { MessageQueueSelector } from './producer/queue-selector.ts';
 export type { SendResult } from './producer/pending-send.ts';
 export type { SendListError } from './producer/list-results.ts';
+export type { RecallKey, RecallOutcome } from './producer/recall-by-key.ts';
 export type { ReplyInit } from './producer/request-reply.ts';
 export type { SendStatus } from './producer/send-answer.ts';
 export { TransactionMQProducer } from './producer/transaction-producer.ts';
@@ -80,6 +81,7 @@ export type { OpenTelemetry } from './options/telemetry.ts';
 export type { TlsOptions } from '@ledgermq/protocol/net';
 export type { MessageQueue, RetryPolicy } from '@ledgermq/protocol';
 export {
+  DeadLetterException,
   MQBrokerException,
   MQClientException,
   MQError,

@@ -883,3 +883,5 @@ export {
 } from './value/name-list.ts';
 export { decodePropertiesText, decodeSettingChanges, encodePropertiesText } from './value/properties-text.ts';
 export * from './headers/extensions/copies.ts';
+export * from './message/dead-request.ts';
+export * from './message/recall-by-key.ts';

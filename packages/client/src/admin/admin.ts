@@ -10,6 +10,7 @@ import { portsOf } from '../options/ports-option.ts';
 import { reasonOf } from '../network/failure-reason.ts';
 import { pauseMs } from '../network/retry-policy.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
+import type { RecallKey, RecallOutcome } from '../producer/recall-by-key.ts';
 import { Administration } from './administration.ts';
 import { Gaps } from './gaps.ts';
 import { brokersOf, Cluster } from './cluster.ts';
@@ -371,6 +372,12 @@ export class DefaultMQAdmin implements AsyncDisposable {
     }
     const offsets = await this.#admin.offsets.reset(reset, brokers);
     return offsets.map(([messageQueue, offset]) => ({ messageQueue, offset }));
+  }
+
+  /** Cancels the delayed messages of a topic that have a deduplication key, like `recall` of a producer. */
+  async recall(key: RecallKey): Promise<RecallOutcome> {
+    await this.#brokers();
+    return this.#admin.timers.recall(key);
   }
 
   /**

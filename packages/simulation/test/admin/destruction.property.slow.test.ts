@@ -1,5 +1,6 @@
 import type * as Admin from '@ledgermq/admin';
 import {
+  cancelByKey,
   changeRetention,
   deleteGroup,
   deleteLetters,
@@ -272,6 +273,17 @@ const PLANS: Readonly<Record<Plan, Readonly<Record<string, Kind>> | string>> = {
   deleteLetters: {
     'dlq delete --all': { change: (admin, _, group) => deleteLetters(admin, group, 'all') },
     'dlq delete with a filter': { change: (admin, _, group) => deleteLetters(admin, group, { since: 1 }) },
+  },
+  cancelByKey: {
+    'timers cancel --deduplication-key': {
+      destroys: 1,
+      first: async (shop, topic) =>
+        void (await shop.admin.ensureTopic(topic, { deduplicationWindow: HOUR_MS })),
+      async change(admin, topic, _, shop) {
+        await shop.producer.send({ topic, body: 'delayed', delayTimeMs: HOUR_MS, deduplicationKey: 'key' });
+        return cancelByKey(admin, topic, 'key');
+      },
+    },
   },
   endWait: {
     'transactions rollback': {
