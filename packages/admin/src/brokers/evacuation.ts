@@ -109,7 +109,7 @@ export class Evacuation {
     const letters = this.#scaling.admin.deadLetters.all(topic.slice(DLQ_TOPIC_PREFIX.length), ranges);
     let last = -1;
     for await (const batch of batchesOf(letters)) {
-      const records = batch.filter(({ resent }) => resent === null).map(({ letter }) => letter.record);
+      const records = batch.filter(({ resentAt }) => resentAt === null).map(({ letter }) => letter.record);
       if (!wanted && last < 0 && !(await this.#mover.hasCopied(records))) return;
       if (last < 0) await this.#ensureGroups([...readers.keys()], await this.#targetsOf(topic, null));
       await this.#mover.copyLetters(records, readers);

@@ -1,6 +1,5 @@
 import {
   AccessDeniedException,
-  concurrently,
   hasConditions,
   type Administration,
   type LetterSelection,
@@ -39,7 +38,6 @@ export interface ResendTask extends DescribedTask<Readonly<ResendCounts>> {
   preview(progress: Progress): Promise<void>;
 }
 
-const CHECKS_AT_ONCE = 32;
 const COUNTED_AS: Readonly<Record<ResendResult['result'], keyof ResendCounts>> = {
   resent: 'resent',
   'would-be-resent': 'resent',
@@ -160,9 +158,7 @@ async function withoutCopy(
   group: string,
   letters: AsyncIterable<StoredMessage>,
 ): Promise<string[]> {
-  const checks = concurrently(letters, CHECKS_AT_ONCE, async (letter) =>
-    (await deadLetters.findResent(letter, group)) === null ? letter.msgId : null,
-  );
-  for await (const msgId of checks) if (msgId !== null) return [`no copy of ${msgId} is found`];
+  for await (const { letter, resentAt } of deadLetters.check(group, letters))
+    if (resentAt === null) return [`no copy of ${letter.msgId} is found`];
   return [];
 }

@@ -46,6 +46,10 @@ export const machineLimits = {
   lockedQueuesMax: 100_000,
   /** Queues with deleted dead letters, and their blocks of 1,024 offsets; see `DeletedLetterTable`. */
   deletedLetterRowsMax: 20_000,
+  /** Blocks of 128 offsets with a resent dead letter, of about 1 KiB each; see `ResentLetterTable`. */
+  resentLetterRowsMax: 20_000,
+  /** Requests that have stored copies, and whose repetition is recognised. */
+  copyAttemptsMax: 10_000,
   /** Runs of relocated messages; see `RunTable`. */
   runsMax: 200_000,
   /** Unacknowledged messages that were handed out or passed over, and keys with a cursor: in all, of one consumer group, and of one in one queue. */

@@ -21,6 +21,8 @@ const TRAFFIC: ReadonlySet<number> = new Set([
   ...[RequestCode.ACK_MESSAGE, RequestCode.BATCH_ACK_MESSAGE, RequestCode.CHANGE_MESSAGE_INVISIBLETIME],
   ...[RequestCode.LEDGERMQ_SETTLE_LEASES, RequestCode.LEDGERMQ_ACKNOWLEDGE_AND_SEND],
   RequestCode.LEDGERMQ_AUTO_CREATE_TOPIC,
+  // A resend has one entry for all its batches, at the end of its lock.
+  RequestCode.LEDGERMQ_STORE_COPIES,
   // Only brokers send this, after the recorded change of a topic.
   RequestCode.LEDGERMQ_HAND_OVER_SCHEDULE,
 ]);

@@ -12,7 +12,8 @@ import { receive, settle } from './lease-samples.ts';
 import { ServedCluster } from './served-cluster.ts';
 
 const { diskReserveBytes, diskCheckMs } = diskGuardDefaults;
-const STORES_NEW_MESSAGE = /send(?!-back| to a retry topic)|batch(?! of acknowledgements)|half message/;
+const STORES_NEW_MESSAGE =
+  /(?<!re)send(?!-back| to a retry topic)|batch(?! of acknowledgements)|half message|a replay/;
 
 async function leaveRoom({ cluster }: ServedCluster, bytes: number): Promise<void> {
   for (const { disk } of cluster.members) disk.setCapacity(bytes);

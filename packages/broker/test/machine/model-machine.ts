@@ -89,6 +89,7 @@ export class ModelMachine {
       // The reference model or tests of their own cover retention, dead letters, retirement and restores.
       case 'expireMessages':
       case 'deleteLetters':
+      case 'storeCopies':
       case 'acceptMoved':
       case 'setClosed':
       case 'endInheritance':

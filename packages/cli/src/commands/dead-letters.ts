@@ -184,10 +184,10 @@ async function list(
   }
   const letters = counted(admin.deadLetters.newest(group, queues, options.limit, options));
   if (options.json) {
-    for await (const { letter, resent } of letters) {
+    for await (const { letter, resentAt } of letters) {
       await printMessageJson({
         ...letterJson(letter, group),
-        resentTimestamp: resent?.storeTimestamp ?? null,
+        resentTimestamp: resentAt,
       });
     }
   } else {
@@ -201,14 +201,14 @@ async function list(
 }
 
 async function* lettersAsRows(letters: AsyncIterable<CheckedLetter>): AsyncGenerator<LetterRow> {
-  for await (const { letter, resent } of letters) {
+  for await (const { letter, resentAt } of letters) {
     yield {
       id: letter.msgId,
       since: failedAt(letter),
       topic: originTopicOf(letter) ?? '-',
       keys: letter.keys.join(' '),
       failure: failureLine(failureOf(letter)),
-      resentTimestamp: resent?.storeTimestamp ?? null,
+      resentTimestamp: resentAt,
       body: bodyText(letter, BODY_CHARACTERS),
     };
   }

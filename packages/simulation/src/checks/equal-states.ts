@@ -146,11 +146,18 @@ function* describeWaiting({ waiting, transactions, runs }: BrokerMachine): Itera
     yield `transaction ${stableJson(one)}`;
 }
 
-function* describeMoves({ retirement, keyEpochs, deletedLetters }: BrokerMachine): IterableIterator<string> {
+function* describeMoves({
+  retirement,
+  keyEpochs,
+  deletedLetters,
+  resentLetters,
+}: BrokerMachine): IterableIterator<string> {
   yield `closed ${retirement.closed}, inherited ${retirement.hasInherited}`;
   for (const epochs of keyEpochs.all()) yield `key epochs ${stableJson(epochs)}`;
   for (const [queue, deleted] of deletedLetters.all())
     yield `dead letters of queue ${queue}: from ${deleted.start}, ${deleted.countFrom(deleted.start)} deleted`;
+  for (const { queueIdentity, block, times } of resentLetters.all())
+    yield `resent letters of queue ${queueIdentity}, block ${block}: ${times.join()}`;
 }
 
 function* describeLeases({ leases, subscriptions }: BrokerMachine): IterableIterator<string> {

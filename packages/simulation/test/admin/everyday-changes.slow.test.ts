@@ -98,7 +98,7 @@ const CHANGES: Readonly<Record<string, readonly [number, ChangeOf]>> = {
     (admin) => deleteLetters(admin, 'billing', { since: 0 }),
   ],
   'dlq resend': [
-    RequestCode.SEND_MESSAGE_V2,
+    RequestCode.LEDGERMQ_STORE_COPIES,
     (admin) => resendLetters(admin, 'billing', {}, { toTopic: false, force: false }),
   ],
 };
@@ -258,7 +258,8 @@ test.serial('a resend by id succeeds although the message becomes a dead letter 
           { toTopic: false, force: false },
         ).plan();
         for (const step of task.steps) await step.run(() => undefined);
-        const copy = await deadLetters.findResent(letter, 'billing');
+        const query = { topic: '%RETRY%billing', key: letter.msgId, uniqueKey: true };
+        const copy = (await messages.findByKey(query, [letter.brokerName])).at(-1);
         const header = { group: 'billing', offset: String(copy?.record.physicalOffset), delayLevel: '-1' };
         await admin.cluster.call(letter.brokerName, RequestCode.CONSUMER_SEND_MSG_BACK, header);
         t.not((await deadLetters.require(letter.msgId, 'billing')).offsetMsgId, letter.offsetMsgId);

@@ -41,6 +41,8 @@ export class ConfigurationTable {
   foundedAt = 0;
   /** Messages before this log address were stored by a release that would have deleted them unfinished. 0 once it is decided which stay. */
   keepsUnfinishedSince = 0;
+  /** Dead letters before this log address may have been resent without a mark. */
+  marksResentSince = 0;
   /** Each change creates a new object. */
   settings: MachineSettings = INITIAL_SETTINGS;
 
@@ -54,6 +56,8 @@ export class ConfigurationTable {
         if (version <= this.clusterVersion) return 'unchanged';
         if (this.clusterVersion < Since.KEEPS_UNFINISHED && version >= Since.KEEPS_UNFINISHED)
           this.keepsUnfinishedSince = incarnation;
+        if (this.clusterVersion < Since.RESENT_MARKS && version >= Since.RESENT_MARKS)
+          this.marksResentSince = incarnation;
         this.#setVersion(version);
         return 'changed';
       },
@@ -108,16 +112,25 @@ export class ConfigurationTable {
       bootstrapped,
       settings,
       keepsUnfinishedSince,
+      marksResentSince: this.marksResentSince || undefined,
       ...(foundedAt === 0 ? {} : { foundedAt }),
     };
   }
 
-  restored({ version, bootstrapped, settings, foundedAt = 0, keepsUnfinishedSince = 0 }: MachineRow): void {
+  restored({
+    version,
+    bootstrapped,
+    settings,
+    foundedAt = 0,
+    keepsUnfinishedSince = 0,
+    marksResentSince = 0,
+  }: MachineRow): void {
     this.#setVersion(clusterVersionOf(version));
     requireSupported(this.clusterVersion, 'STORE_FAILED');
     this.bootstrapped = bootstrapped;
     this.foundedAt = foundedAt;
     this.keepsUnfinishedSince = keepsUnfinishedSince;
+    this.marksResentSince = marksResentSince;
     this.settings = settings === undefined ? INITIAL_SETTINGS : readSettings(settings);
   }
 

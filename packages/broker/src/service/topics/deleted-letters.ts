@@ -45,8 +45,12 @@ export function* deleteLetters(
         queues.entries(topic, queueId, queueOffset, 1)[0]?.physicalOffset === physicalOffset,
     )
     .map(({ queueOffset }) => queueOffset);
-  if (tables.deletedLetters.rowCount + offsets.length >= machineLimits.deletedLetterRowsMax)
-    pruneExpired(replica);
+  if (tables.deletedLetters.rowCount + offsets.length >= machineLimits.deletedLetterRowsMax) {
+    const withBlocks = [...tables.deletedLetters.all()].flatMap(([number, { blocks }]) =>
+      blocks.size === 0 ? [] : number,
+    );
+    hideExpired(replica, withBlocks, BLOCK_OFFSETS);
+  }
   // Also without offsets: a letter that has expired here may still be in the log of the next master.
   const outcome = yield* proposed(replica, letterDeletion(queue, bounds.minOffset, offsets));
   return outcome.type === 'refused' && outcome.reason === 'table-full' ? TABLE_FULL : resultOf(outcome);
@@ -61,15 +65,19 @@ export function letterDeletion(
   return { type: 'deleteLetters', queueNumber: number, queueIdentity: identity, start, offsets };
 }
 
-/** Replicas delete old log at different times, so only a command can drop the rows of letters that have expired. */
-function pruneExpired(replica: GroupPort): void {
+/**
+ * Hides the expired letters of these queues. Replicas delete old log at different times, so only a command can let their rows be dropped.
+ *
+ * @param step a queue is left as it is unless its start passes a multiple of this
+ */
+export function hideExpired(replica: GroupPort, queueNumbers: Iterable<number>, step: number = 1): void {
   const { tables, proposer } = replica;
   let left = PRUNED_MAX;
-  for (const [queueNumber, deleted] of tables.deletedLetters.all()) {
-    const queue = deleted.blocks.size === 0 ? undefined : tables.topics.queueByNumber(queueNumber);
-    if (queue === undefined) continue;
-    const start = firstNeeded(replica, queue);
-    if (start - (start % BLOCK_OFFSETS) <= deleted.start) continue;
+  for (const queueNumber of queueNumbers) {
+    const queue = tables.topics.queueByNumber(queueNumber);
+    const start = queue === undefined ? 0 : firstNeeded(replica, queue);
+    if (queue === undefined || start - (start % step) <= (tables.deletedLetters.of(queueNumber)?.start ?? 0))
+      continue;
     proposer.propose(letterDeletion(queue, start, []));
     left -= 1;
     if (left === 0) return;

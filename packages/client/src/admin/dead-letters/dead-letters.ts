@@ -1,13 +1,11 @@
 import {
   DeadLetterResend,
-  decodeJourney,
   DELETED_AT_ONCE_MAX,
   DLQ_TOPIC_PREFIX,
   dlqTopicOf,
   encodeDeleteLettersHeader,
   RequestCode,
   ResponseCode,
-  retryTopicOf,
   SysFlag,
   type LetterPlace,
   type MessageQueue,
@@ -15,15 +13,16 @@ import {
 import { AccessDeniedException } from '../../network/access-denied.ts';
 import type { MQError } from '../../errors.ts';
 import { queueKey } from '../../network/message-queue.ts';
-import { brokersOf, ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
-import { concurrently, mapConcurrently, onEach } from '../concurrently.ts';
+import { brokersOf, ELECTION_MS, type Cluster } from '../cluster.ts';
+import { concurrently, mapConcurrently } from '../concurrently.ts';
 import { NotFoundError, notPossible, refusalBy } from '../errors.ts';
 import { meets, type LetterFilter } from './letter-filter.ts';
 import { originRefusal } from './letter-origin.ts';
 import { CopySender, type Copy, type CopyOutcome } from '../messages/copy-sender.ts';
-import { FOUND_MAX, type Messages } from '../messages/messages.ts';
+import type { Messages } from '../messages/messages.ts';
 import type { QueueRange, ReadOptions } from '../messages/queue-reader.ts';
 import { ResendLock } from './resend-lock.ts';
+import { ResentTimes, type CheckedLetter, type LetterCheck } from './resent-times.ts';
 import { originTopicOf, type StoredMessage } from '../messages/stored-message.ts';
 import type { TopicOnBroker, Topics } from '../topics/topics.ts';
 
@@ -34,11 +33,7 @@ export interface GroupLetters {
   readonly lastTimestamp: number | null;
 }
 
-export interface CheckedLetter {
-  readonly letter: StoredMessage;
-  /** The message with which it was sent again; null if that did not happen. */
-  readonly resent: StoredMessage | null;
-}
+export type { CheckedLetter };
 
 /** The letters with these ids, or those that meet a filter and, with `resent`, have been resent. */
 export type LetterSelection =
@@ -70,8 +65,6 @@ interface LetterBatch extends MessageQueue {
   readonly letters: LetterPlace[];
 }
 
-/** Upper bound for the clock difference between the nodes of a broker. */
-const CLOCKS_DIFFER_MS = 60_000;
 const AT_ONCE = 32;
 
 /** Messages that a group failed to process. */
@@ -125,23 +118,26 @@ export class DeadLetters {
     filter: LetterFilter = {},
   ): AsyncGenerator<CheckedLetter> {
     const where = (letter: StoredMessage): boolean => meets(letter, filter);
-    return concurrently(this.#messages.newest(queues, count, { where }), AT_ONCE, async (letter) => ({
-      letter,
-      resent: await this.findResent(letter, group),
-    }));
+    return this.#checked(group, this.#messages.newest(queues, count, { where }), false);
   }
 
   /** All letters in the queues of a group's dead-letter topic. */
-  async *all(
+  all(group: string, queues: readonly QueueRange[], options?: ReadOptions): AsyncGenerator<CheckedLetter> {
+    return this.check(group, this.#messages.read(queues, options));
+  }
+
+  /** Finds out whether these letters of a group were resent. Rejects if that needs a key index that is being rebuilt. */
+  check(
     group: string,
-    queues: readonly QueueRange[],
-    options?: ReadOptions,
+    letters: AsyncIterable<StoredMessage> | Iterable<StoredMessage>,
   ): AsyncGenerator<CheckedLetter> {
-    await this.#requireKeyIndex(group, brokersOf(queues.map(({ queue }) => queue)));
-    yield* concurrently(this.#messages.read(queues, options), AT_ONCE, async (letter) => ({
-      letter,
-      resent: await this.findResent(letter, group),
-    }));
+    return this.#checked(group, letters, true);
+  }
+
+  /** When a letter of this group was sent again, ms since 1970; null if that did not happen. */
+  async resentAt(letter: StoredMessage, group: string): Promise<number | null> {
+    const [checked] = await Array.fromAsync(this.#checked(group, [letter], false));
+    return checked?.resentAt ?? null;
   }
 
   /**
@@ -192,11 +188,13 @@ export class DeadLetters {
   ): AsyncGenerator<ResendResult> {
     const { rate, toTopic, force, dryRun } = options;
     const places = queues.map(({ queue }) => queue);
-    if (!force) await this.#requireKeyIndex(group, brokersOf(places));
     const lock = dryRun ? null : await ResendLock.take(this.#cluster, places);
     try {
       const letters = this.select(group, queues, selection);
-      const checked = concurrently(letters, AT_ONCE, (letter) => this.#check(letter, group, options));
+      const checks = force
+        ? asNotResent(letters)
+        : new ResentTimes(this.#cluster, this.#messages, group, true).of(letters);
+      const checked = concurrently(checks, AT_ONCE, (check) => this.#copyOf(check, options));
       const sender = new CopySender(this.#cluster, {
         group,
         toTopic,
@@ -218,19 +216,28 @@ export class DeadLetters {
     }
   }
 
-  async #check(
-    letter: StoredMessage,
+  async *#checked(
     group: string,
-    { force, toTopic, trustOrigin, body }: ResendOptions,
+    letters: AsyncIterable<StoredMessage> | Iterable<StoredMessage>,
+    isCertain: boolean,
+  ): AsyncGenerator<CheckedLetter> {
+    for await (const check of new ResentTimes(this.#cluster, this.#messages, group, isCertain).of(letters)) {
+      if (check.denied !== undefined) throw check.denied;
+      yield check;
+    }
+  }
+
+  async #copyOf(
+    { letter, resentAt, denied }: LetterCheck,
+    { toTopic, trustOrigin, body }: ResendOptions,
   ): Promise<Copy> {
+    if (resentAt !== null)
+      return { message: letter, outcome: { result: 'resent-before', timestamp: resentAt } };
     // Without users, the author of a letter has the rights of the operator anyway.
     const needsOriginal =
       toTopic && this.#cluster.credentials !== null && originTopicOf(letter) !== trustOrigin;
     try {
-      const resent = force ? null : await this.findResent(letter, group);
-      if (resent !== null)
-        return { message: letter, outcome: { result: 'resent-before', timestamp: resent.storeTimestamp } };
-      const error = needsOriginal ? await originRefusal(this.#messages, letter) : null;
+      const error = denied ?? (needsOriginal ? await originRefusal(this.#messages, letter) : null);
       if (error !== null) return { message: letter, outcome: { result: 'failed', error } };
       if (body === undefined) return { message: letter };
       return { message: withBody(letter, body), properties: [[DeadLetterResend.CORRECTED, 'true']] };
@@ -271,53 +278,14 @@ export class DeadLetters {
     if (group !== null) return [[dlqTopicOf(group), await this.#topics.find(dlqTopicOf(group))]];
     return (await this.#topics.list('all')).filter(([topic]) => isTopicOf(group, topic));
   }
+}
 
-  /** Rejects while a broker rebuilds its key index, because `findResent` would miss messages. */
-  async #requireKeyIndex(group: string, brokers: Brokers): Promise<void> {
-    await onEach(brokers, async (name) => {
-      if (await this.#hasKeyIndex(group, name)) return;
-      throw notPossible(
-        `${name} is rebuilding the index in which earlier resends are found; try again later`,
-      );
-    });
-  }
-
-  /** The journey of any id tells this, and needs no permission on the cluster. */
-  async #hasKeyIndex(group: string, brokerName: string): Promise<boolean> {
-    const query = { topic: dlqTopicOf(group), msgId: '0' };
-    const answer = await this.#cluster.askBroker(brokerName, RequestCode.LEDGERMQ_GET_JOURNEY, query);
-    if (answer.code === ResponseCode.SUCCESS) return decodeJourney(answer.body).complete;
-    if (answer.code !== ResponseCode.REQUEST_CODE_NOT_SUPPORTED) throw refusalBy(brokerName, answer);
-    // RocketMQ does not tell.
-    return true;
-  }
-
-  /**
-   * The message with which this dead letter was sent again; null if that did not happen. It is stored after the letter in the log of the
-   * same broker, so it is never deleted before it.
-   */
-  async findResent(letter: StoredMessage, group: string): Promise<StoredMessage | null> {
-    const begin = letter.storeTimestamp - CLOCKS_DIFFER_MS;
-    for (const topic of [retryTopicOf(group), originTopicOf(letter)].filter((name) => name !== null)) {
-      // All retries of a message have its id, and brokers return only the newest messages.
-      for (let end = Number.MAX_SAFE_INTEGER; ;) {
-        const query = { topic, key: letter.msgId, uniqueKey: true, begin, end };
-        const found = await this.#messages.findByKey(query, [letter.brokerName]);
-        const resent = found.find(
-          ({ properties }) => properties.get(DeadLetterResend.LETTER_ID) === letter.offsetMsgId,
-        );
-        if (resent !== undefined) return resent;
-        const oldest = found[0]?.storeTimestamp ?? end;
-        if (found.length < FOUND_MAX / 2 || oldest >= end) break;
-        end = oldest;
-      }
-    }
-    return null;
-  }
+async function* asNotResent(letters: AsyncIterable<StoredMessage>): AsyncGenerator<CheckedLetter> {
+  for await (const letter of letters) yield { letter, resentAt: null };
 }
 
 async function* resentOf(letters: AsyncIterable<CheckedLetter>): AsyncGenerator<StoredMessage> {
-  for await (const { letter, resent } of letters) if (resent !== null) yield letter;
+  for await (const { letter, resentAt } of letters) if (resentAt !== null) yield letter;
 }
 
 /** Whether the topic has the dead letters of this group, or of any. */

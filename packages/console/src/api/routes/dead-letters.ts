@@ -87,7 +87,7 @@ export const deadLetterRoutes: readonly Route[] = [
         ...(await summaryOf(letter, call.display)),
         failure: failureLine(failureOf(letter)),
         failedAt: failedAt(letter),
-        resentAt: (await caller.admin.deadLetters.findResent(letter, group))?.storeTimestamp ?? null,
+        resentAt: await caller.admin.deadLetters.resentAt(letter, group),
       }));
       return { ...page, command: ledgermq('dlq', 'list', operand(group), ...filterFlags(query)) };
     },
