@@ -9,6 +9,7 @@ import { LeaseTable } from './tables/leases/lease-table.ts';
 import { SubscriptionTable } from './tables/leases/subscription-table.ts';
 import { QueueLockTable } from './tables/queue-lock-table.ts';
 import type { Receipts } from './tables/receipts.ts';
+import { ResentLetterTable } from './tables/resent-letters.ts';
 import { RetirementTable } from './tables/retirement.ts';
 import { RunTable } from './tables/runs.ts';
 import { ScheduleTable } from './tables/schedules.ts';
@@ -44,6 +45,8 @@ export class Tables {
   readonly endedTransactions: Receipts = this.transactions.receipts;
   readonly queueLocks: QueueLockTable = new QueueLockTable(this.limits);
   readonly deletedLetters: DeletedLetterTable = new DeletedLetterTable();
+  readonly resentLetters: ResentLetterTable = new ResentLetterTable();
+  readonly copyAttempts: Receipts = this.resentLetters.attempts;
   readonly runs: RunTable = new RunTable();
   readonly leases: LeaseTable = new LeaseTable(() => this.configuration.rules, this.limits);
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();

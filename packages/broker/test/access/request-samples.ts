@@ -116,6 +116,13 @@ function sends({ message, delayed, half, recallHandle }: Stored): Sample[] {
     }),
     sample(323, ['Update Topic:T'], { msgId: createOffsetMsgId('127.0.0.1', 10_911, half) }),
     ...(['unknown', 'rollback', 'commit'] as const).map((decision) => sample(37, [PUB_T], end(decision))),
+    sample(RequestCode.LEDGERMQ_STORE_COPIES, [PUB_T], { topic: 'T', json: '{"attempt":"one"}' }),
+    sample(RequestCode.LEDGERMQ_STORE_COPIES, [PUB_T, 'Sub Topic:%DLQ%g'], {
+      topic: 'T',
+      letterTopic: '%DLQ%g',
+      json: '{"attempt":"two"}',
+    }),
+    sample(RequestCode.LEDGERMQ_GET_RESENT, [READ_T], { topic: 'T', json: '{"queueId":0,"offsets":[0]}' }),
     sample(RequestCode.LEDGERMQ_END_TIMER, ['Update Topic:T'], { offset: String(delayed), action: 'cancel' }),
     sample(370, [PUB_T], { topic: 'T', recallHandle }),
   ];

@@ -7,6 +7,7 @@ import {
   MOVED_MESSAGES,
   RELEASED_MESSAGES,
   RequestCode,
+  STORE_COPIES,
   SystemTopic,
   TAKEN_TIMERS,
   type RemotingCommand,
@@ -407,6 +408,23 @@ export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
     },
     effects: ({ tables }) => (tables.topics.purgedBefore('T') > 0 ? 1 : 0),
   },
+  ...(['a resend of a dead letter', 'a replay'] as const).map((name): ChangingRequest => ({
+    name,
+    async prepare(served) {
+      await done(served, await sendBack(served, -1));
+      const [letter] = (await served.cluster.leader()).live.queues.entries('%DLQ%g', 0, 0, 1);
+      const physicalOffset = letter?.address ?? 0;
+      const view = { code: RequestCode.VIEW_MESSAGE_BY_ID, fields: { offset: String(physicalOffset) } };
+      const letters = { queueId: 0, places: [{ queueOffset: 0, physicalOffset }], again: true };
+      const fields = {
+        topic: '%RETRY%g',
+        letterTopic: '%DLQ%g',
+        ...STORE_COPIES.encode({ attempt: 'one', ...(name !== 'a replay' && { letters }) }),
+      };
+      return { code: RequestCode.LEDGERMQ_STORE_COPIES, fields, body: (await done(served, view)).body };
+    },
+    effects: ({ queues }) => queues.bounds('%RETRY%g', 0)?.maxOffset ?? 0,
+  })),
   {
     name: 'a deletion of a dead letter',
     prepare: async (served) => {

@@ -327,6 +327,16 @@ const RULES = {
     needs: [['Create', 'topic', 'body.topicConfigList.topicName']],
   },
   DELETE_TOPIC_IN_BROKER: { place: 'proposals', repeat: 'never', needs: [['Delete', 'topic', 'topic']] },
+  LEDGERMQ_STORE_COPIES: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Pub', 'topic', 'topic'],
+      ['Sub', 'topic', 'letterTopic', 'unused'],
+    ],
+    allCopies: true,
+  },
+  LEDGERMQ_GET_RESENT: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'topic', 'topic']] },
   LEDGERMQ_DELETE_LETTERS: { place: 'exclusive', repeat: 'safe', needs: [['Delete', 'topic', 'topic']] },
   LEDGERMQ_GET_PURGE: { place: 'exclusive', repeat: 'safe', needs: [['Delete/Get', 'topic', 'topic']] },
   LEDGERMQ_PURGE_TOPIC: { place: 'exclusive', repeat: 'safe', needs: [['Delete', 'topic', 'topic']] },

@@ -5,6 +5,7 @@ import { clientProcessors } from './clients.ts';
 import { scheduleProcessors } from './schedules.ts';
 import { taskLockProcessors } from './task-locks.ts';
 import { clusterProcessors } from './cluster.ts';
+import { copyProcessors } from './copies.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
 import { inspectionProcessors } from './inspection.ts';
 import { keyProcessors } from './keys.ts';
@@ -36,6 +37,7 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
   return {
     ...messageProcessors(parts),
     ...queueProcessors(parts),
+    ...copyProcessors(parts),
     ...offsetProcessors(parts),
     ...leaseProcessors(parts),
     ...popProcessors(parts),
