@@ -41,7 +41,7 @@ const STEPS: Readonly<Record<string, Step>> = {
     return () => find(stage, ['lag', GROUP]);
   },
   'reset to a time': (stage, admin) => () =>
-    admin.resetOffsets(GROUP, Topics.WHOLE, new Date(stage.landmark(Landmarks.BY_ID).sentAt)),
+    admin.resetOffsets(GROUP, Topics.WHOLE, new Date(stage.landmark(Landmarks.BY_ID).sentAt), { skip: true }),
   'SQL92 pull': (stage) => async () => {
     const read = {
       host: '127.0.0.1',

@@ -81,6 +81,7 @@ async function administer(run: Run, namesrvAddr: string): Promise<void> {
     ['changes', '--search Group:billing'],
     ['topics list', ''],
     ['topics show', 'orders'],
+    ['groups replay', 'billing -t orders --from start --dry-run'],
     ['groups reset', 'billing -t orders --to-start --dry-run'],
     ['dlq resend', 'billing --all --dry-run'],
     ['dlq delete', 'billing --yes'],

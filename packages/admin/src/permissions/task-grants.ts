@@ -31,6 +31,7 @@ export const TASK_GRANTS: Readonly<Record<string, Grants>> = {
   'groups show': READ_GROUP,
   'groups create': { 'Group:G': 'Get,Create' },
   'groups update': { 'Group:G': 'Get,Update' },
+  'groups replay': { 'Topic:T': 'Sub,Get', 'Group:G': 'Sub,Get,Update', 'Topic:%DLQ%G': 'Sub,Get' },
   'groups reset': { 'Topic:T': 'Get,Update', 'Group:G': 'Get,Update' },
   'groups drop-filter': { 'Group:G': 'Get,Update', 'Topic:T': 'Get,Update' },
   'groups drop-topic': { 'Group:G': 'Get,Update', 'Topic:T': 'Get,Update' },

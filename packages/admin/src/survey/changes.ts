@@ -29,6 +29,7 @@ export interface ClusterChanges {
 const NAME_SERVER = 'name server ';
 const ACTIONS: ReadonlyMap<string, string> = new Map([
   ['INVOKE_BROKER_TO_RESET_OFFSET', 'reset offsets'],
+  ['LEDGERMQ_BEGIN_REPLAY', 'replay messages'],
   ['CLONE_GROUP_OFFSET', 'copy offsets'],
   ['DELETE_TOPIC_IN_BROKER', 'delete topic'],
   ['LEDGERMQ_PURGE_TOPIC', 'purge topic'],

@@ -31,6 +31,7 @@ import { printOutcome, printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
 import { quietObserver, runQuietly } from '../tasks/task.ts';
 import type { ClusterCommand, ClusterOptions, ConfirmOptions } from './cluster-command.ts';
+import { addReplay } from './replay.ts';
 import { addReset } from './reset.ts';
 import { isOwnTopic, showGroup } from './show-group.ts';
 
@@ -168,6 +169,7 @@ export function addGroups(program: ClusterCommand): void {
     .administer((admin, group: string, options: ChangeOptions & DroppedTopic) =>
       runQuietly(dropTopic(admin, group, options), options),
     );
+  addReplay(groups);
   addReset(groups);
 }
 

@@ -97,6 +97,7 @@ test.serial('the grants suffice for topics, groups and dead letters', async (t) 
   await run(t, 'messages list', 'T');
   t.like(await run(t, 'messages show', id), [{ body: 'first' }]);
   t.like(await run(t, 'messages explain', id), [{ topic: 'T', group: 'G' }]);
+  t.like(await run(t, 'groups replay', 'G -t T --from start --yes'), [{ replayed: 0 }]);
   await run(t, 'groups reset', 'G -t T --to-start --yes');
   t.like(await run(t, 'lag G'), [{ topic: 'T', lag: 1 }]);
   await run(t, 'dlq list');
@@ -209,6 +210,7 @@ test.serial('the grants that the page lists for the methods of Admin suffice', a
     await adminFor(method)[method]('T', 'yearly');
   const [sent] = await run(t, 'send', 'T first');
   await adminFor('resetOffsets').resetOffsets('G', 'T', 'begin');
+  await adminFor('replay').replay('G', 'T', { from: 'start' });
   t.like(await adminFor('lag').lag('G', 'T'), { lag: 1 });
   t.like(await adminFor('explain').explain(String(sent?.['msgId']), 'G'), { state: 'not-reached' });
   t.true((await adminFor('topics').topics()).includes('T'));

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { decodeProperties, MessageProperty } from '@ledgermq/protocol';
+import { DeadLetterResend, decodeProperties, MessageProperty, REPLAY_PROPERTY } from '@ledgermq/protocol';
 import type { OutgoingMessage } from '../producer/outgoing-message.ts';
 import type { Lease } from './lease.ts';
 
@@ -36,7 +36,7 @@ export class OutputIds {
     const content = digestOf(output);
     const count = this.#counts.get(content) ?? 0;
     this.#counts.set(content, count + 1);
-    this.#input ??= identityOf(this.#lease);
+    this.#input ??= identityOf(this.#lease) + passOf(this.#lease);
     const hash = createHash('sha256').update(`${this.#group} ${this.#input} ${content} ${count}`);
     const uniqKey = hash.digest('hex').slice(0, ID_CHARS).toUpperCase();
     const properties = output.properties.replace(output.uniqKey, uniqKey);
@@ -53,6 +53,17 @@ function identityOf({ message, isFromRetryTopic }: Lease): string {
   const { topic, msgId, bornTimestamp, bornHost, offsetMsgId } = message;
   const origin = isFromRetryTopic ? message.properties.get(MessageProperty.ORIGIN_MESSAGE_ID) : undefined;
   return `${topic} ${msgId} ${bornTimestamp} ${bornHost} ${(origin ?? offsetMsgId).slice(-ADDRESS_CHARS)}`;
+}
+
+/**
+ * What tells a delivery that an operator has asked for, by a reset, a resend or a replay, from earlier ones. All its attempts share it.
+ * Empty for the first delivery.
+ */
+function passOf({ message: { properties }, isFromRetryTopic, resetAt }: Lease): string {
+  const marks = isFromRetryTopic
+    ? [DeadLetterResend.LETTER_ID, REPLAY_PROPERTY].map((name) => properties.get(name))
+    : [];
+  return [resetAt, ...marks].map((mark) => (mark ? ` ${mark}` : '')).join('');
 }
 
 function digestOf({ topic, flag, sysFlag, properties, traceProperties = [], body }: Output): string {

@@ -77,7 +77,8 @@ export class Changes {
   }
 
   resetGroup(group: string, topic: string, to: number): Change {
-    return plans.resetGroup(this.#session.admin, { group, topic, to });
+    // Consumers that pull have finished more than they have committed.
+    return plans.resetGroup(this.#session.admin, { group, topic, to, skip: true });
   }
 
   resendLetters(group: string): Change {

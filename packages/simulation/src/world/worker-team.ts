@@ -109,7 +109,7 @@ export class WorkerTeam {
     this.#inApplication(async (ports) => {
       await using admin = createAdmin(optionsOf(ports), clientPortsOf(ports));
       const from = this.#world.now;
-      const moved = await admin.resetOffsets(name, name, new Date(ports.clock.now() - ms));
+      const moved = await admin.resetOffsets(name, name, new Date(ports.clock.now() - ms), { skip: true });
       const offsets = new Map(moved.map(({ messageQueue, offset }) => [messageQueue.queueId, offset]));
       this.ledger.reset = { from, to: this.#world.now, offsets };
     });

@@ -351,6 +351,7 @@ const PLANS: Readonly<Record<Plan, Readonly<Record<string, Kind>> | string>> = {
 
   createTopic: 'adds a topic',
   createGroup: 'adds a group',
+  replayGroup: 'stores copies, and the offsets stay',
   resendLetters: 'sends copies, and the letters stay',
   addBrokerGroup: 'adds queues',
   spreadTopics: 'adds queues',

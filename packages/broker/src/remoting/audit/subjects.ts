@@ -16,6 +16,7 @@ import {
   readInt,
   readOffset,
   readText,
+  REPLAY_HEADER,
   RESENT_LETTERS,
   type BrokerRequest,
   type BrokerRequestName,
@@ -88,6 +89,11 @@ const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
   INVOKE_BROKER_TO_RESET_OFFSET: ({ extFields }, { group }) => [
     offsets(readText(extFields, 'group'), [readText(extFields, 'topic')], group),
   ],
+  // The copies follow in other requests, so the selection stands for the state.
+  LEDGERMQ_BEGIN_REPLAY({ extFields }) {
+    const { consumerGroup, ...replay } = REPLAY_HEADER.decode(extFields);
+    return [stated(`Group:${consumerGroup}`, { replay: null }, { replay })];
+  },
   CLONE_GROUP_OFFSET({ extFields }, { group }) {
     const topic = extFields['topic'] ?? '';
     const topics = topic === '' ? [...group.offsets.topicsOf(readText(extFields, 'srcGroup'))] : [topic];

@@ -5,6 +5,7 @@ import {
   detailedGroupActivity,
   dividesQueues,
   rateText,
+  replayGroup,
   resetGroup,
   subscribedQueues,
   updateGroup,
@@ -17,6 +18,7 @@ import {
   brokersOf,
   ledgermq,
   operand,
+  readReplay,
   readResetPosition,
   type GroupOnBroker,
 } from '@ledgermq/client/internal';
@@ -41,7 +43,13 @@ import { perform } from '../perform.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { Group, GroupChange, GroupPath, Groups, GroupsQuery, GroupUpdate } from '../schemas/groups.ts';
-import { Reset, ResetResult, type GroupSummary as SummaryJson } from '../schemas/groups.ts';
+import {
+  Replay,
+  ReplayResult,
+  Reset,
+  ResetResult,
+  type GroupSummary as SummaryJson,
+} from '../schemas/groups.ts';
 import { memberDetails } from './group-details.ts';
 
 export const groupRoutes: readonly Route[] = [
@@ -144,6 +152,29 @@ export const groupRoutes: readonly Route[] = [
           ...flagsOf({ skip: skip === true, 'no-skip': skip === false }),
         ),
       };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/groups/:group/replay',
+    id: 'replayGroup',
+    summary: 'Give a consumer group messages again that it has finished',
+    params: GroupPath,
+    query: ChangeQuery,
+    body: Replay,
+    answer: ReplayResult,
+    async handle(call) {
+      const [{ group }, { topic, ...options }, { admin }] = [call.params, call.body, call.caller];
+      const replay = readReplay(group, topic, options, admin.cluster.ports.clock.now());
+      const done = await perform(call, replayGroup(admin, replay));
+      const text = (time: string | number): string =>
+        typeof time === 'string' ? time : new Date(time).toISOString();
+      const flags = flagsOf({
+        from: options.from !== undefined && text(replay.from),
+        to: replay.to !== 'end' && text(replay.to),
+        key: options.key,
+      });
+      return { ...done, command: ledgermq('groups', 'replay', operand(group), '-t', topic, ...flags) };
     },
   }),
 ];

@@ -190,3 +190,38 @@ export const ResetResult = answer('ResetResult', {
   ),
 });
 export type ResetResult = Static<typeof ResetResult>;
+
+const replayTime = (description: string) =>
+  Type.Optional(
+    Type.Union([Type.String({ maxLength: 64 }), Type.Integer({ minimum: 0, maximum: 8.64e15 })], {
+      description,
+    }),
+  );
+
+export const Replay = input({
+  topic: TopicName,
+  from: replayTime(
+    'Messages stored since then, as `to` of a reset. `start` is the oldest. Required without `key`.',
+  ),
+  to: replayTime('Messages stored before then. Default: now.'),
+  key: Type.Optional(
+    Type.String({
+      description: 'Only messages with this key, sharding key or deduplication key.',
+      minLength: 1,
+      maxLength: 32_767,
+    }),
+  ),
+});
+export type Replay = Static<typeof Replay>;
+
+export const ReplayResult = answer('ReplayResult', {
+  ...CHANGE,
+  replayed: count('The copies that the group gets, if its filters accept them.'),
+  corrected: count('Those of them that have the body of a corrected dead letter.'),
+  unfinished: count(
+    'Messages that are left out because the group has not finished them. It gets them anyway.',
+  ),
+  deadLetters: count('Messages that are left out because they are dead letters of the group.'),
+  truncated: flag('Whether retention or a purge may have deleted messages of the range.'),
+});
+export type ReplayResult = Static<typeof ReplayResult>;

@@ -22,6 +22,7 @@ import { GroupMembers } from './group-members.tsx';
 import { GroupQueues } from './group-queues.tsx';
 import { GroupState } from './group-table.tsx';
 import { GroupTrend } from './group-trend.tsx';
+import { ReplayDialog } from './replay-dialog.tsx';
 import { ResetDialog } from './reset-dialog.tsx';
 
 /** Each reading fetches messages. */
@@ -35,12 +36,18 @@ function Actions({ group }: { readonly group: Group }): VNode {
   const { group: name, paused } = group;
   const path = locate(['groups', name]);
   const topics = topicsOf(group);
+  const replayable = group.broadcasting ? [] : topics.filter((topic) => !topic.startsWith('%'));
   const toggle = paused ? 'Resume' : 'Pause';
   return (
     <>
       <a class="button" href={href(['dead-letters', name])}>
         Dead letters
       </a>
+      {replayable.length > 0 && (
+        <DialogButton label="Replay">
+          {(close) => <ReplayDialog group={name} topics={replayable} onClose={close} />}
+        </DialogButton>
+      )}
       {topics.length > 0 && (
         <DialogButton label="Rewind or skip">
           {(close) => <ResetDialog group={name} topics={topics} onClose={close} />}
