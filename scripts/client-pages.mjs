@@ -44,6 +44,7 @@ const HEADINGS = {
   GroupLimits: 'Limits of a consumer group',
   ScheduleOptions: 'ensureSchedule',
   ExplainOptions: 'explain',
+  ReplayOptions: 'replay',
   ResetOptions: 'resetOffsets',
   DryRunOptions: 'deleteTopic',
 };

@@ -140,3 +140,4 @@ export {
 } from './users/acl-changes.ts';
 export { addUser, updateUser, rotateSecret, deleteUser } from './users/user-changes.ts';
 export { cancelByKey } from './messages/cancel-by-key.ts';
+export { replayGroup } from './groups/replay-group.ts';

@@ -98,3 +98,4 @@ export type {
   TimelineOptions,
 } from './admin/timeline/timeline-types.ts';
 export type { ResetOptions } from './admin/groups/reset-options.ts';
+export type { ReplayOptions, ReplayResult } from './admin/groups/replay-options.ts';

@@ -107,3 +107,4 @@ export { messageFault } from './producer/outgoing-message.ts';
 export { refusesBacklog } from './producer/send-answer.ts';
 export * from './producer/prepared-send.ts';
 export type { TopicRoute } from './network/route-cache.ts';
+export { readReplay, type Replay, type ReplayResult } from './admin/groups/replay-options.ts';

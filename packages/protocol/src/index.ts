@@ -885,3 +885,4 @@ export { decodePropertiesText, decodeSettingChanges, encodePropertiesText } from
 export * from './headers/extensions/copies.ts';
 export * from './message/dead-request.ts';
 export * from './message/recall-by-key.ts';
+export * from './headers/extensions/replay.ts';

@@ -277,6 +277,10 @@ function administration(): Sample[] {
     sample(RequestCode.LEDGERMQ_GET_NODE_REPORT, [GET_C]),
     sample(RequestCode.LEDGERMQ_LIST_GROUPS, [GET_C], {}),
     sample(RequestCode.LEDGERMQ_GET_GROUP_QUEUES, [GET_G, GET_T], { consumerGroup: 'g' }),
+    sample(RequestCode.LEDGERMQ_GET_FINISHED, [GET_G, GET_T], { consumerGroup: 'g', topic: 'T' }),
+    sample(RequestCode.LEDGERMQ_BEGIN_REPLAY, ['Update Group:g', GET_T], {
+      ...{ consumerGroup: 'g', topic: 'T', run: 'r', from: 'start', to: 'end' },
+    }),
     sample(RequestCode.LEDGERMQ_LIST_TRANSACTIONS, [GET_C], { from: '0', count: '1' }),
     sample(RequestCode.LEDGERMQ_LIST_TIMERS, [GET_C], { count: '1' }),
     sample(RequestCode.LEDGERMQ_LIST_CHANGES, [GET_C]),

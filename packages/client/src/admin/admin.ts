@@ -25,6 +25,7 @@ import {
   type GroupDescription,
 } from './groups/group-settings.ts';
 import { setAsideIn } from './groups/offsets.ts';
+import { readReplay, type ReplayOptions, type ReplayResult } from './groups/replay-options.ts';
 import { readResetOptions, type ResetOptions } from './groups/reset-options.ts';
 import { readResetPosition } from './groups/reset-position.ts';
 import type { PurgeResult } from './topics/purges.ts';
@@ -338,6 +339,20 @@ export class DefaultMQAdmin implements AsyncDisposable {
       return { messageQueue: { topic: name, brokerName, queueId }, consumerOffset, brokerOffset, lag };
     });
     return { lag: queues.reduce((sum, queue) => sum + queue.lag, 0), ...setAsideIn(progress), queues };
+  }
+
+  /**
+   * Gives a group copies of messages that it has finished, in the order of their sharding keys. It only adds deliveries: the offsets stay,
+   * and no other group gets the copies. Resolves when they are stored, not when they are handled.
+   *
+   * @throws MQClientException if the group or the topic does not exist, or if the options select nothing.
+   * @throws MQBrokerException if the group would not get the copies, or if the run stops half way. The text then says where to go on.
+   */
+  async replay(group: string, topic: string | Topic<unknown>, options: ReplayOptions): Promise<ReplayResult> {
+    const replay = readReplay(group, nameOf(topic), options, this.#cluster.ports.clock.now());
+    await this.#brokers();
+    const plan = await this.#admin.replays.plan(replay);
+    return options.dryRun === true ? this.#admin.replays.count(plan) : this.#admin.replays.run(plan);
   }
 
   /**

@@ -5,6 +5,7 @@ import { Explainer } from './explain/explainer.ts';
 import { Groups } from './groups/groups.ts';
 import { Messages } from './messages/messages.ts';
 import { Offsets } from './groups/offsets.ts';
+import { Replays } from './groups/replays.ts';
 import { Timers } from './messages/timers.ts';
 import { Purges } from './topics/purges.ts';
 import { Schedules } from './topics/schedules.ts';
@@ -21,6 +22,7 @@ export class Administration {
   readonly groups: Groups;
   readonly offsets: Offsets;
   readonly messages: Messages;
+  readonly replays: Replays;
   readonly deadLetters: DeadLetters;
   readonly transactions: Transactions;
   readonly timers: Timers;
@@ -38,6 +40,7 @@ export class Administration {
     this.messages = new Messages(cluster, this.topics);
     this.deadLetters = new DeadLetters(cluster, this.topics, this.messages);
     this.transactions = new Transactions(cluster, this.messages);
+    this.replays = new Replays(cluster, this.topics, this.groups, this.messages);
     this.timers = new Timers(cluster);
     this.schedules = new Schedules(cluster);
     this.explainer = new Explainer(cluster, this.topics, this.messages);

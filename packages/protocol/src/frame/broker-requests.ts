@@ -385,6 +385,22 @@ const RULES = {
     ],
   },
   LEDGERMQ_LIST_GROUPS: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
+  LEDGERMQ_GET_FINISHED: {
+    place: 'current',
+    repeat: 'safe',
+    needs: [
+      ['Get', 'group', 'consumerGroup'],
+      ['Get', 'topic', 'topic'],
+    ],
+  },
+  LEDGERMQ_BEGIN_REPLAY: {
+    place: 'current',
+    repeat: 'safe',
+    needs: [
+      ['Update', 'group', 'consumerGroup'],
+      ['Get', 'topic', 'topic'],
+    ],
+  },
   LEDGERMQ_GET_GROUP_QUEUES: {
     place: 'current',
     repeat: 'safe',

@@ -258,6 +258,10 @@ export const RequestCode = {
   LEDGERMQ_GET_GROUP_TRAFFIC: 32_204,
   /** LedgerMQ only: the messages of all topics with a key, or that were emitted from some inputs; see find-messages.ts. */
   LEDGERMQ_FIND_MESSAGES: 32_205,
+  /** LedgerMQ only: which messages of a topic a consumer group has finished; see replay.ts. */
+  LEDGERMQ_GET_FINISHED: 32_206,
+  /** LedgerMQ only: records the start of a replay in the audit log. */
+  LEDGERMQ_BEGIN_REPLAY: 32_207,
   /** A new broker group reads a page of the consumer groups of an older one. */
   LEDGERMQ_INHERIT_GROUPS: 32_250,
   /** Creates, changes, pauses or resumes a schedule. */

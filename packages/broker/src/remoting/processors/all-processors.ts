@@ -17,6 +17,7 @@ import { popProcessors } from './pop.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 import { purgeProcessors } from './purge.ts';
 import { queueProcessors } from './queues.ts';
+import { replayProcessors } from './replay.ts';
 import { retirementProcessors } from './retirement.ts';
 import { statisticsProcessors } from './statistics.ts';
 import { topicAndGroupProcessors } from './topics-and-groups.ts';
@@ -39,6 +40,7 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...queueProcessors(parts),
     ...copyProcessors(parts),
     ...offsetProcessors(parts),
+    ...replayProcessors(parts),
     ...leaseProcessors(parts),
     ...popProcessors(parts),
     ...clientProcessors(parts),
