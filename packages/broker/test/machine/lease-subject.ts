@@ -13,6 +13,7 @@ export const NO_CURSORS = {
   deferred: [],
   kept: [],
   backlogRevision: 0,
+  origin: 0,
 } as const;
 export const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, i) => from + i);

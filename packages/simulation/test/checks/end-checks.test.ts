@@ -151,7 +151,7 @@ test('equal-state: the backlogs of a queue and their revision are compared', asy
   const kept = [{ filter: 'TAG:b', served: [], ranges: [0, 5], count: 5, readers: [] }];
   const rows = { offsets: [], keys: [], attempts: [], sizes: [], resumed: [], deferred: [] };
   const place = { topic: 't', topicIncarnation: 0, queueId: 0, from: 0, to: 5 };
-  const queues = [{ ...place, ...rows, order: 0, runs: false, kept, backlogRevision: 0 }];
+  const queues = [{ ...place, ...rows, order: 0, runs: false, kept, backlogRevision: 0, origin: 0 }];
   const holder = { group: 'g', groupIncarnation: 0, lease: 1, owner: '', attemptKey: '' };
   leases.commands.takeLeases.apply(
     { type: 'takeLeases', ...holder, time: 0, visibleAt: 0, queues },

@@ -40,7 +40,8 @@ export function contestedFilter(
   };
 }
 
-function accepts(filter: MessageFilter | null, source: Buffer, at: number, bytes: number): boolean {
+/** Both steps of a filter, for a record that has been read. */
+export function accepts(filter: MessageFilter | null, source: Buffer, at: number, bytes: number): boolean {
   if (filter === null) return true;
   if (filter.needsRecord) return filter.matches(source, at, bytes);
   const { propertiesAt, propertiesBytes } = locateRecord(source, at);

@@ -1,6 +1,8 @@
 import {
   ExpressionType,
   FILTER_DIFFERENCES,
+  isRetryTopic,
+  retryTopicOf,
   SUBSCRIBE_ALL,
   TAG_EXPRESSION_LENGTH_MAX,
   type SubscriptionData,
@@ -12,6 +14,7 @@ import { refused, type Refusal } from '../common/refusal.ts';
 import type { GroupPort, MessageFilter, SubscriptionGroupView } from '../../replica/group-port.ts';
 import { withoutConsumedLetters } from './consumed-letters.ts';
 import { contestedFilter } from './contested-messages.ts';
+import { withoutReplays } from './copy-filters.ts';
 import { FilterCache } from './filter-cache.ts';
 import type { MissingMembers } from './missing-members.ts';
 import { SqlExpressionError } from './sql/sql-expression.ts';
@@ -63,7 +66,21 @@ export class MessageFilters {
   }
 
   find(wanted: WantedMessages, config: Pick<SubscriptionGroupView, 'consumeBroadcastEnable'>): FilterFound {
-    return this.forGroup(wanted.group, wanted.topic, this.#subscribed(wanted, config));
+    const found = this.forGroup(wanted.group, wanted.topic, this.#subscribed(wanted, config));
+    const isForAllCopies = found.type === 'filter' && found.filter === null && isOwnRetryTopic(wanted);
+    return isForAllCopies
+      ? { type: 'filter', filter: withoutReplays((topic) => this.#filtersIn(wanted.group, topic)) }
+      : found;
+  }
+
+  /** The filters that the members of a group have in a topic, including members that are missing. Null if none is known. */
+  #filtersIn(groupName: string, topic: string): (MessageFilter | null)[] | null {
+    const group = this.#clients.consumerGroup(groupName);
+    const latest = group?.subscriptions.get(topic);
+    if (group === undefined || latest === undefined) return null;
+    const variants = group.pulled.variantsIn(topic).map(({ subscription }) => subscription);
+    const filters = this.#filtersOf([latest, ...variants, ...this.#missing.lostFilters(groupName, topic)]);
+    return filters.length > 0 ? filters : null;
   }
 
   /**
@@ -172,6 +189,10 @@ function subscriptionOfMember(
 ): SubscriptionData | null {
   const possible = subVersion === 0 ? variants : variants.filter(({ versions }) => versions.has(subVersion));
   return possible.length === 1 ? (possible[0] as SubscriptionVariant).subscription : null;
+}
+
+function isOwnRetryTopic({ group, topic }: WantedMessages): boolean {
+  return isRetryTopic(topic) && topic === retryTopicOf(group);
 }
 
 function isByTags(type: string): boolean {

@@ -26,6 +26,13 @@ export function keyOf(records: Buffer, at: number, name: Buffer): number {
   return found === null ? 0 : hashOf(records.subarray(found.at, found.at + found.bytes));
 }
 
+/** The key by which a queue orders a record; 0 if it has none. */
+export type KeyOfRecord = (records: Buffer, at: number) => number;
+
+export function shardingKeyOf(records: Buffer, at: number): number {
+  return keyOf(records, at, SHARDING_KEY);
+}
+
 /** The cursor of a tag to which the record would belong. */
 export function tagCursorOf(records: Buffer, at: number): CursorName {
   const { propertiesAt, propertiesBytes } = locateRecord(records, at);

@@ -1,5 +1,11 @@
 import type { Buffer } from 'node:buffer';
-import { isRetryTopic, RETRY_TOPIC_PREFIX, type KeyQuestion, type ToldFilter } from '@ledgermq/protocol';
+import {
+  isRetryTopic,
+  RETRY_TOPIC_PREFIX,
+  retryTopicOf,
+  type KeyQuestion,
+  type ToldFilter,
+} from '@ledgermq/protocol';
 import { pairKey } from '../../machine/table.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';
@@ -43,6 +49,7 @@ import { OwnerWatch } from './settle/owner-watch.ts';
 import { PendingSteps } from './settle/pending-steps.ts';
 import { settleLeases, settlementFault } from './settle/settle-leases.ts';
 import { performSteps, type Stepped, type StepRequest } from './settle/steps.ts';
+import { CopySubscriptions } from './subscriptions/copy-subscriptions.ts';
 import { Subscriptions } from './subscriptions/subscriptions.ts';
 
 const LEASE_IDS = 2 ** 31 - LEASE_ID_MIN;
@@ -101,13 +108,15 @@ export class LeaseService implements LeaseOperations {
   constructor(context: ServiceContext, parts: LeaseParts) {
     const wakeGroup = (group: string): void => this.#wakeGroup(group);
     const owners = new OwnerWatch(context, parts, wakeGroup);
+    const subscriptions = new Subscriptions(context, parts);
     this.#context = context;
     this.#placement = new JobPlacement(context, parts);
     this.#failover = new FailoverGuard(context);
     this.#parts = {
       ...parts,
       owners,
-      subscriptions: new Subscriptions(context, parts),
+      subscriptions,
+      copySubscriptions: new CopySubscriptions(context, parts.filters, subscriptions),
       lapsed: new LapsedLeases(),
       grace: new GracePeriods(() => context.leadership.current().term),
       pendingSteps: new PendingSteps(),
@@ -147,7 +156,8 @@ export class LeaseService implements LeaseOperations {
   watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void {
     // A watch has no filter. Only a receive shows whether its client is the member for which messages are set aside.
     const mayReturn = (): boolean =>
-      this.#parts.subscriptions.subscriptionOf(request.group, request.topic).keepsSetAside;
+      this.#parts.subscriptions.subscriptionOf(request.group, request.topic).keepsSetAside ||
+      this.#context.replica.tables.leases.hasAny(request.group, retryTopicOf(request.group));
     const watched: Settle<Received | NotDone> = (result) =>
       settle(
         result.type === 'received'
@@ -250,7 +260,7 @@ export class LeaseService implements LeaseOperations {
 
   /** Whether only filters that are set aside accept a message. */
   isSetAside({ group, topic }: GroupQueue, record: Buffer): boolean {
-    const { wanted, filter } = this.#parts.subscriptions.subscriptionOf(group, topic);
+    const { wanted, filter } = this.#parts.copySubscriptions.ofQueuesIn(group, topic);
     return (
       wanted?.matches(record, 0, record.length) === false &&
       filter?.matches(record, 0, record.length) !== false
@@ -277,7 +287,7 @@ export class LeaseService implements LeaseOperations {
 
   /** Whether a message of this queue waits in the backlog of a filter. */
   isInBacklog({ group, topic, queueId }: GroupQueue, record: Buffer): boolean {
-    const { selections } = this.#parts.subscriptions.subscriptionOf(group, topic).setAside;
+    const { selections } = this.#parts.copySubscriptions.ofQueuesIn(group, topic).setAside;
     const backlogs = this.#context.replica.tables.leases.of(group, topic, queueId)?.backlogs.all ?? [];
     return backlogs.some((backlog) => selections?.isIn(backlog, record, 0) === true);
   }

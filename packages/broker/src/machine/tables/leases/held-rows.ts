@@ -8,7 +8,7 @@ interface Leases {
 }
 
 /**
- * The messages of a topic for one group: those in the topic, and those in the group's retry topic whose key is `retryKey`.
+ * The messages of a topic for one group: those in the topic, and those in the group's retry topic whose origin is `retryKey`.
  */
 export interface HeldScope {
   readonly group: string;
@@ -28,7 +28,7 @@ export function visitHeld(
       for (let slot = rows.start, left = rows.heldCount; left > 0; slot += 1) {
         if (!rows.isHeld(slot)) continue;
         left -= 1;
-        if (name === topic || rows.key(slot) === retryKey) visit(queue, slot);
+        if (name === topic || queue.originOf(slot) === retryKey) visit(queue, slot);
       }
     }
   }

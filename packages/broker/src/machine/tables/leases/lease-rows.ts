@@ -132,7 +132,7 @@ export class LeaseRows {
     return this.#word(slot, LEASE);
   }
 
-  /** Hash of the sharding key or, in a retry topic, of the original topic; 0 if there is none. */
+  /** Hash of the sharding key; 0 if there is none. In a retry topic see `copyKeyOf` and `LeasedQueue.originOf`. */
   key(slot: number): number {
     return this.#word(slot, KEY);
   }

@@ -28,6 +28,7 @@ import { Order, SUSPECT_AFTER } from './lease-rows.ts';
 import { blockOf, blockOfKey, HEAD, isInBlock, LeasedQueue, parseRowKey, rowKey } from './leased-queue.ts';
 import { backOffMs } from './suspect-back-off.ts';
 import {
+  addOrigins,
   addRows,
   ascends,
   growthOf,
@@ -353,6 +354,7 @@ export class LeaseTable extends RowTable<Row> {
       if (attempts[i] !== 0) this.#changeOwner(queue, rows.find(part.offsets[i] as number), 0);
     const unreported = !excused && this.#rules().lastAttemptAlone;
     addRows(rows, part, { lease, owner, visibleAt, order, excused, unreported });
+    addOrigins(queue, part);
     for (const resumed of part.resumed)
       cursors.advance(cursorIdOf(resumed), resumed.to, resumed.offsets.length);
     for (const deferred of part.deferred) cursors.append(deferred);
@@ -600,6 +602,7 @@ export class LeaseTable extends RowTable<Row> {
   #remove(queue: LeasedQueue, slot: number): void {
     this.#changeOwner(queue, slot, 0);
     queue.copies?.delete(queue.rows.offset(slot));
+    queue.origins?.delete(queue.rows.offset(slot));
     queue.cursors.rowRemoved(queue.rows.key(slot));
     queue.rows.remove(slot);
   }

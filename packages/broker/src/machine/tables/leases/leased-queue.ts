@@ -82,6 +82,8 @@ export class LeasedQueue implements GroupQueue {
    * see `CopyLeases`. Null until there is one.
    */
   copies: Map<number, number> | null = null;
+  /** The `originOf` the rows that were handed out since `Since.ORDERED_COPIES`, by offset. Null until there is one. */
+  origins: Map<number, number> | null = null;
   /**
    * The marks of the messages for absent filters. They are not replicated: the master sets them while a
    * filter of the group is set aside.
@@ -192,6 +194,14 @@ export class LeasedQueue implements GroupQueue {
     return this.rows.isUsed(slot) && (this.setAside === null || !this.setAside.hasRow(this.rows, slot));
   }
 
+  /**
+   * In a retry topic: the hash of the topic whose receive has last got the message of this slot. Rows from before
+   * `Since.ORDERED_COPIES` have it as their key.
+   */
+  originOf(slot: number): number {
+    return this.origins?.get(this.rows.offset(slot)) ?? this.rows.key(slot);
+  }
+
   /** Whether a consumer holds a message whose time is not over. */
   hasInFlight(now: number): boolean {
     const { rows } = this;
@@ -245,6 +255,7 @@ export class LeasedQueue implements GroupQueue {
       queue.rows.schedule(to, rows.visibleAt(slot));
       queue.rows.setOwner(to, rows.owner(slot));
       if (copy !== undefined) queue.setCopy(offset, copy);
+      queue.setOrigin(offset, this.origins?.get(offset));
       to += 1;
     }
     for (const [owner, count] of queue.rows.countByOwner())
@@ -295,11 +306,18 @@ export class LeasedQueue implements GroupQueue {
       const copy = this.copies.get(rows.offset(slot));
       if (copy !== undefined) queue.setCopy(rows.offset(slot), copy);
     }
+    for (let slot = 0; this.origins !== null && slot < rows.end; slot += 1)
+      queue.setOrigin(rows.offset(slot), this.origins.get(rows.offset(slot)));
     return queue;
   }
 
   setCopy(offset: number, copy: number): void {
     (this.copies ??= new Map()).set(offset, copy);
+  }
+
+  /** Does nothing without an origin. */
+  setOrigin(offset: number, origin: number = 0): void {
+    if (origin !== 0) (this.origins ??= new Map()).set(offset, origin);
   }
 
   /** The database row of a block. Undefined for a block without messages. */
@@ -334,6 +352,9 @@ export class LeasedQueue implements GroupQueue {
       owners: slots.map((slot) => owners.indexOf(rows.owner(slot)) + 1),
       ownerNames: owners.map((owner) => this.#formerOwners?.get(owner) ?? this.#owners.nameOf(owner) ?? ''),
       copies: unlessZero(copies),
+      origins: unlessZero(
+        this.origins === null ? [] : slots.map((slot) => this.origins?.get(rows.offset(slot)) ?? 0),
+      ),
       sizes: unlessZero(slots.map((slot) => rows.size(slot))),
       marks: unlessZero(slots.map((slot) => rows.marks(slot))),
     };
@@ -360,6 +381,7 @@ export class LeasedQueue implements GroupQueue {
       rows.setOwner(first + i, owners[(row.owners[i] ?? 0) - 1] ?? 0);
       const copy = row.copies[i] ?? 0;
       if (copy > 0) this.setCopy(row.start + place, copy - 1);
+      this.setOrigin(row.start + place, row.origins[i]);
     });
   }
 

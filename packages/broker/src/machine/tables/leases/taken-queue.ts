@@ -106,6 +106,13 @@ export function addRows(rows: LeaseRows, part: TakenQueue, holder: Holder): void
   }
 }
 
+/** Records for which topic a part hands out its messages, if it is one of a retry topic. */
+export function addOrigins(queue: LeasedQueue, { origin, offsets, attempts, resumed }: TakenQueue): void {
+  if (origin === 0) return;
+  for (const [i, offset] of offsets.entries()) if (attempts[i] !== 0) queue.setOrigin(offset, origin);
+  for (const one of resumed) for (const offset of one.offsets) queue.setOrigin(offset, origin);
+}
+
 /** An item of a command's list. A list whose items are all 0 is stored empty. */
 function itemOf(list: readonly number[], at: number): number {
   return at < list.length ? (list[at] as number) : 0;

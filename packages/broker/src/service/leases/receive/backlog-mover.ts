@@ -16,7 +16,7 @@ import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
 import type { SetAsideMarks } from '../../../machine/tables/leases/set-aside-marks.ts';
 import type { GroupPort, MessageFilter, ReadLimits } from '../../../replica/group-port.ts';
-import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
+import { tagCursorOf, type KeyOfRecord } from '../../keys/key-cache.ts';
 import type { KeyHold } from '../../keys/key-holds.ts';
 import { KeptMessages, type BacklogProgress, type Sweep } from '../subscriptions/backlog-progress.ts';
 import type { GroupSubscription } from '../subscriptions/group-subscription.ts';
@@ -41,6 +41,8 @@ export type HasRoom = (filter: MessageFilter | null) => boolean;
 /** The part of `QueueView` that a mover uses. */
 interface MovedQueue {
   readonly groupQueue: GroupQueue;
+  readonly subscription: GroupSubscription;
+  readonly keyOf: KeyOfRecord;
   readonly order: number;
   readonly minOffset: number;
   readonly purgedEnd: number;
@@ -49,7 +51,6 @@ interface MovedQueue {
   readonly round: {
     readonly inputs: {
       readonly replica: GroupPort;
-      readonly subscription: GroupSubscription;
       readonly order: number;
       readonly hold: KeyHold | null;
       readonly now: number;
@@ -231,7 +232,7 @@ export class BacklogMover {
       if (!selections.accepts(reader, records, at)) return true;
       const having = sources.filter(({ backlog }) => selections.isIn(backlog, records, at));
       if (having.length === 0) return true;
-      const key = keyOf(records, at, SHARDING_KEY);
+      const key = queue.keyOf(records, at);
       if (found.offsets.length === countMax || (key !== 0 && offset >= queue.heldFrom(key))) return false;
       for (const source of having) source.count += 1;
       found.offsets.push(offset);
@@ -331,7 +332,7 @@ export class BacklogMover {
       const key = rows.isUsed(slot) && this.#mayLoseRow(slot) ? rows.key(slot) : 0;
       if (key !== 0) from.set(key, Math.min(from.get(key) ?? Infinity, rows.offset(slot)));
     }
-    return WaitingKeys.of(from, backlogs.all);
+    return WaitingKeys.of(from, backlogs.all, this.#queue.keyOf);
   }
 
   /** Whether a row may be replaced by an entry in a backlog, which cannot store attempts, delays or copies. */
@@ -347,7 +348,7 @@ export class BacklogMover {
 
   /** The cursor at which a message without a row waits; null if there is none. */
   #cursorOf(records: Buffer, at: number, offset: number): CursorName | null {
-    const names = [tagCursorOf(records, at), { key: keyOf(records, at, SHARDING_KEY), kind: CursorKind.KEY }];
+    const names = [tagCursorOf(records, at), { key: this.#queue.keyOf(records, at), kind: CursorKind.KEY }];
     return names.find((name) => this.#leased.cursors.spans(name, offset)) ?? null;
   }
 
@@ -371,7 +372,11 @@ export class BacklogMover {
     const begun =
       outdated?.from === from
         ? outdated
-        : { openEnds: new Map(), ranges: 0, keys: WaitingKeys.parse(backlog.served.find(isKeyList) ?? '') };
+        : {
+            openEnds: new Map(),
+            ranges: 0,
+            keys: WaitingKeys.parse(backlog.served.find(isKeyList) ?? '', this.#queue.keyOf),
+          };
     let count = 0;
     const step = this.#sweep(
       { ...begun, from, end: endOf(backlog) },
@@ -393,7 +398,7 @@ export class BacklogMover {
     seek: (offset: number) => number,
     isKept: (records: Buffer, at: number, offset: number) => boolean,
   ): { readonly kept: FilterBacklog[]; readonly rest: Sweep } | null {
-    const { minOffset, round } = this.#queue;
+    const { minOffset, subscription } = this.#queue;
     const { from, end } = sweep;
     let { ranges, keys } = sweep;
     const openEnds = new Map(sweep.openEnds);
@@ -404,7 +409,7 @@ export class BacklogMover {
       if (next > offset) openEnds.clear();
       return next;
     };
-    const to = this.#read(from, end, round.inputs.subscription.filter, jump, (records, at, offset) => {
+    const to = this.#read(from, end, subscription.filter, jump, (records, at, offset) => {
       const selection = this.#selections.of(records, at);
       if (selection === null) return true;
       const waits = keys?.matches(records, at) === false;
@@ -436,7 +441,7 @@ export class BacklogMover {
     visit: (records: Buffer, at: number, offset: number) => boolean,
   ): number {
     const queue = this.#queue;
-    const { subscription } = queue.round.inputs;
+    const { subscription } = queue;
     const work = (): number => this.#selections.work + subscription.work + (filter?.work ?? 0);
     const workMax = work() + STEP.messages * STEP.messageNs;
     const isSpent = (): boolean =>

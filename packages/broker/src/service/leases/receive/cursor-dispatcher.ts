@@ -9,7 +9,7 @@ import {
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
 import type { MessageFilter, ReadLimits } from '../../../replica/group-port.ts';
-import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
+import { tagCursorOf } from '../../keys/key-cache.ts';
 import type { QueueView } from './queue-view.ts';
 import type { PlannedQueue, ResumedKey, ReceivePlan } from './receive-plan.ts';
 
@@ -54,7 +54,7 @@ export class CursorDispatcher {
     const free = this.#listFor(plan, orderedEnd);
     while (free.length > 0 && plan.hasRoomIn(part) && !queue.round.budget.spent && queue.room() > 0) {
       const cursor = free.pop() as KeyCursor;
-      if (this.#moved.has(cursor)) continue;
+      if (this.#moved.has(cursor) || this.#runsElsewhere(cursor)) continue;
       // Keys that advance together read the same part of the log.
       const share = Math.ceil((plan.rules.countMax - plan.count) / (free.length + 1));
       const resumed = {
@@ -76,6 +76,7 @@ export class CursorDispatcher {
       if (resumed.to > resumed.from) {
         this.#moved.add(cursor);
         part.resumed.push(resumed);
+        if (cursor.kind === CursorKind.KEY && resumed.offsets.length > 0) queue.noteRunning(cursor.key);
         if (cursor.first < queue.minOffset)
           part.lost += messagesFrom(cursor, queue.purgedEnd) - messagesFrom(cursor, queue.minOffset);
         if (resumed.to > cursor.last) part.finishedKeys.add(cursorIdOf(cursor));
@@ -105,10 +106,15 @@ export class CursorDispatcher {
     for (const cursor of this.#free()) {
       if (cursor.first >= Math.min(this.#queue.heldFrom(cursor.key), orderedEnd)) continue;
       if (this.#goesSingly(cursor) && this.#leased.firstAwaited < cursor.first) continue;
-      if (!this.#isLeft(plan, cursor) && list.push(cursor) === LISTED_MAX) break;
+      if (this.#isLeft(plan, cursor) || this.#runsElsewhere(cursor)) continue;
+      if (list.push(cursor) === LISTED_MAX) break;
     }
     this.#lists.set(plan.rules.filter, list);
     return list.sort((a, b) => b.first - a.first);
+  }
+
+  #runsElsewhere({ key, kind }: KeyCursor): boolean {
+    return kind === CursorKind.KEY && this.#queue.runsElsewhere(key);
   }
 
   /**
@@ -116,9 +122,9 @@ export class CursorDispatcher {
    * another key or tag, which says nothing about its own messages.
    */
   #isLeft(plan: ReceivePlan, { key, kind, first }: KeyCursor): boolean {
-    const { round, groupQueue, identity } = this.#queue;
+    const { round, groupQueue, keyCacheId } = this.#queue;
     if (!this.#queue.isLeft(plan, first)) return false;
-    if (kind === CursorKind.KEY) return !round.inputs.keys.hasOther(identity, first, key);
+    if (kind === CursorKind.KEY) return !round.inputs.keys.hasOther(keyCacheId, first, key);
     const [entry] = round.inputs.replica.queues.entries(groupQueue.topic, groupQueue.queueId, first, 1);
     return entry !== undefined && entry.tagsCode >>> 0 === key;
   }
@@ -129,12 +135,12 @@ export class CursorDispatcher {
    */
   #resume(plan: ReceivePlan, part: PlannedQueue, resumed: ResumedKey, end: number, count: number): boolean {
     const queue = this.#queue;
-    const { round, identity } = queue;
+    const { round, keyCacheId } = queue;
     const { key } = resumed;
     while (resumed.to < end) {
       const from = (resumed.to = this.#seek(key, resumed.to, end));
       if (from === end || resumed.offsets.length === count || plan.full || round.budget.spent) break;
-      if (!round.inputs.keys.has(identity, from)) {
+      if (!round.inputs.keys.has(keyCacheId, from)) {
         if (!this.#readKeys(from)) return false;
         continue;
       }
@@ -142,7 +148,7 @@ export class CursorDispatcher {
       const offsets = [from];
       for (let next = from; offsets.length < countMax; offsets.push(next)) {
         next = this.#seek(key, next + 1, Math.min(end, from + SEARCHED_PER_MESSAGE));
-        if (next >= Math.min(end, from + SEARCHED_PER_MESSAGE) || !round.inputs.keys.has(identity, next))
+        if (next >= Math.min(end, from + SEARCHED_PER_MESSAGE) || !round.inputs.keys.has(keyCacheId, next))
           break;
       }
       const bytesMax = plan.rules.bytesMax - plan.bytes;
@@ -223,28 +229,28 @@ export class CursorDispatcher {
   #belongsTo({ key, kind, to: offset }: ResumedKey, bytes: Buffer, at: number): boolean {
     const { rows, cursors } = this.#leased;
     if (kind !== CursorKind.KEY) return tagCursorOf(bytes, at).kind === kind;
-    if (keyOf(bytes, at, SHARDING_KEY) !== key || rows.find(offset) >= 0) return false;
+    if (this.#queue.keyOf(bytes, at) !== key || rows.find(offset) >= 0) return false;
     return cursors.tagCount === 0 || !cursors.spans(tagCursorOf(bytes, at), offset);
   }
 
   #seek(key: number, from: number, to: number): number {
-    const { round, identity } = this.#queue;
-    const found = round.inputs.keys.seek(identity, key, from, to);
+    const { round, keyCacheId } = this.#queue;
+    const found = round.inputs.keys.seek(keyCacheId, key, from, to);
     round.budget.spend((found - from) / SEARCHED_PER_MESSAGE, 0);
     return found;
   }
 
   /** Adds the keys of the next messages to the cache. Returns false if it has to wait for the disk. */
   #readKeys(from: number): boolean {
-    const { round, identity } = this.#queue;
+    const { round, keyCacheId } = this.#queue;
     const read = this.#queue.read(from, READ_FOR_KEYS);
     if (read === null) return false;
     const { bytes } = read;
     // Deleted dead letters are not read.
     const end = Math.min(read.nextOffset, from + READ_FOR_KEYS.countMax);
-    for (let offset = from; offset < end; offset += 1) round.inputs.keys.note(identity, offset, 0);
+    for (let offset = from; offset < end; offset += 1) round.inputs.keys.note(keyCacheId, offset, 0);
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at))
-      round.inputs.keys.note(identity, recordQueueOffset(bytes, at), keyOf(bytes, at, SHARDING_KEY));
+      round.inputs.keys.note(keyCacheId, recordQueueOffset(bytes, at), this.#queue.keyOf(bytes, at));
     round.budget.spend(end - from, 0);
     return true;
   }

@@ -1,4 +1,6 @@
 import { hasPriorities, lastLowestQueue, retryTopicOf, TopicPerm } from '@ledgermq/protocol';
+import { Since } from '../../../machine/cluster-version.ts';
+import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { Queue } from '../../../machine/tables/queues.ts';
 import type { Topic } from '../../../machine/tables/topics.ts';
 import type { MessageFilter } from '../../../replica/group-port.ts';
@@ -9,9 +11,12 @@ import { QueueDispatcher } from './queue-dispatcher.ts';
 import { QueueView } from './queue-view.ts';
 import type { ReceivePlan } from './receive-plan.ts';
 import { RoundResults, type Round, type RoundBudget, type RoundInputs } from './round.ts';
+import { RunningKeys } from './running-keys.ts';
 
 /** The suspects that the receives with one filter get in a round at most. */
 const SUSPECTS_MAX = 64;
+/** More than any round has queues. */
+const TURNS = 1_000_003;
 
 interface Suspect {
   readonly dispatcher: QueueDispatcher;
@@ -56,16 +61,24 @@ export class DispatchRound implements Round {
     this.results = new RoundResults(now);
     this.results.lookAgainAt(allowance?.againAt ?? Infinity);
     if (hold !== null) this.results.lookAgainAt(now + HOLD_CHECK_MS);
-    this.#firstTurn = this.#turn = turn;
+    const hasCopies = hasUnfinishedCopies(inputs);
+    const isOrdered = inputs.order > Order.NONE && replica.clusterVersion >= Since.ORDERED_COPIES;
+    const running = hasCopies && isOrdered && topic !== retryTopicOf(group) ? new RunningKeys(inputs) : null;
+    this.#firstTurn = turn;
+    // A key that is busy on both sides goes to the queue that is first when it becomes free.
+    this.#turn = running === null ? turn : irregular(turn, TURNS);
     this.#hasLevels = hasPriorities(replica.topics.get(topic)?.attributes ?? {});
-    for (const name of new Set([topic, retryTopicOf(group)])) {
+    for (const name of new Set(hasCopies ? [topic, retryTopicOf(group)] : [topic])) {
       const stored = replica.topics.topic(name);
       if (stored === undefined || (stored.config.perm & TopicPerm.read) === 0) continue;
       const queues = this.#hasLevels ? byLevel(stored, turn) : stored.queues.all();
       for (const { queueId, identity } of queues) {
         const removed = queueId >= stored.config.readQueueNums;
         this.#all.push(
-          new QueueDispatcher(new QueueView(this, { group, topic: name, queueId }, identity), removed),
+          new QueueDispatcher(
+            new QueueView(this, { group, topic: name, queueId }, identity, running),
+            removed,
+          ),
         );
       }
     }
@@ -177,7 +190,22 @@ function byLevel({ config, queues }: Topic, turn: number): Queue[] {
   const all = [...queues.all()].sort((a, b) => b.queueId - a.queueId);
   const lastLowest = lastLowestQueue(config);
   const lowest = all.splice(all.findLastIndex(({ queueId }) => queueId > lastLowest) + 1);
-  // Rounds come at a regular pace, which a plain rotation could follow and so always miss a queue.
-  const first = Math.floor(((turn * Math.SQRT2) % 1) * lowest.length);
+  const first = irregular(turn, lowest.length);
   return [...all, ...lowest.slice(first), ...lowest.slice(0, first)];
+}
+
+/** A number below `count` for a turn. Rounds come at a regular pace, which a plain rotation could follow and so always miss a queue. */
+function irregular(turn: number, count: number): number {
+  return Math.floor(((turn * Math.SQRT2) % 1) * count);
+}
+
+/** Whether the group's retry topic has a message that is not done. */
+function hasUnfinishedCopies({ replica, group }: RoundInputs): boolean {
+  const topic = retryTopicOf(group);
+  if (replica.tables.leases.hasAny(group, topic)) return true;
+  for (const { queueId } of replica.topics.topic(topic)?.queues.all() ?? []) {
+    const end = replica.queues.bounds(topic, queueId)?.maxOffset ?? 0;
+    if ((replica.offsets.get(group, topic, queueId) ?? 0) < end) return true;
+  }
+  return false;
 }

@@ -1,10 +1,10 @@
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import { shapeKeeper } from '@ledgermq/platform';
-import { MessageProperty, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import { recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
 import { CursorKind, cursorIdOf, type CursorName } from '../../../machine/tables/leases/key-cursors.ts';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { MessageFilter } from '../../../replica/group-port.ts';
-import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
+import { tagCursorOf } from '../../keys/key-cache.ts';
 import type { WatchRequest } from '../lease-requests.ts';
 import type { HasRoom } from './backlog-mover.ts';
 import { CursorDispatcher } from './cursor-dispatcher.ts';
@@ -18,7 +18,6 @@ import { RowDispatcher } from './row-dispatcher.ts';
  */
 const PROBED = 64;
 const SEARCHED = 512;
-const RETRY_TOPIC: Buffer = Buffer.from(MessageProperty.RETRY_TOPIC);
 
 const keepShape = shapeKeeper();
 
@@ -39,8 +38,6 @@ export class QueueDispatcher {
   readonly #cursors: CursorDispatcher | null;
   /** The offset at which the new messages of this round end. */
   readonly #end: number;
-  /** The property whose hash a row keeps. Keys are kept without an order too, since a member may ask for one at any time. */
-  readonly #keyName: Buffer | null;
   /** The keys of the new messages that this round has dispatched or passed over. */
   readonly #busyKeys = new Set<number>();
   /** The keys whose cursors this round has added to, each with the first offset that it added. */
@@ -58,12 +55,10 @@ export class QueueDispatcher {
     const { leased, round, order } = queue;
     const { group, topic, queueId } = queue.groupQueue;
     const { offsets, queueLocks } = round.inputs.replica;
-    const keepsKeys = order === Order.KEY || !queue.holdsRetries;
     this.#queue = queue;
     this.#rows = leased === undefined ? null : new RowDispatcher(queue, leased);
     this.#cursors =
       leased === undefined || leased.cursors.size === 0 ? null : new CursorDispatcher(queue, leased);
-    this.#keyName = queue.topicKey === null ? (keepsKeys ? SHARDING_KEY : null) : RETRY_TOPIC;
     this.#next = leased?.next ?? offsets.get(group, topic, queueId) ?? 0;
     this.#end = onlyOld ? 0 : queue.endFrom(this.#next);
     const hasBacklog = queue.mover !== null && queue.mover.positionOf() < Infinity;
@@ -109,7 +104,7 @@ export class QueueDispatcher {
    * queues first.
    */
   dispatch(plan: ReceivePlan): (() => void) | null {
-    const { round, order } = this.#queue;
+    const { round, order, subscription } = this.#queue;
     if (this.#closed || this.#drained.has(plan.rules.filter)) return null;
     const part = this.#queue.newPart(plan, this.#next);
     const rowsAreDispatched = this.#rows?.dispatch(plan, part) ?? true;
@@ -123,7 +118,7 @@ export class QueueDispatcher {
       if (plan.full || round.budget.spent) return;
       this.#drained.add(plan.rules.filter);
       this.#closed ||=
-        !isBehind && plan.rules.filter === round.inputs.subscription.filter && !this.awaitsBacklog(plan);
+        !isBehind && this.#queue.filterOf(plan) === subscription.filter && !this.awaitsBacklog(plan);
     };
     if (!hasMore) end();
     return hasMore
@@ -135,8 +130,8 @@ export class QueueDispatcher {
   }
 
   /** Whether the next round will bring back messages for this receive from a backlog. */
-  awaitsBacklog({ rules }: ReceivePlan): boolean {
-    return this.#queue.mover?.mayHaveMore(rules.filter) === true;
+  awaitsBacklog(plan: ReceivePlan): boolean {
+    return this.#queue.mover?.mayHaveMore(this.#queue.filterOf(plan)) === true;
   }
 
   /**
@@ -146,7 +141,9 @@ export class QueueDispatcher {
   catchUp(hasRoom: HasRoom): boolean {
     const { setAside, mover } = this.#queue;
     if (setAside?.catchUp() === true) return true;
-    return (setAside?.marks.unread ?? null) === null && mover?.step(hasRoom) === true;
+    return (
+      (setAside?.marks.unread ?? null) === null && mover?.step(this.#queue.inSubscription(hasRoom)) === true
+    );
   }
 
   /** Adds the messages that the plan's lease already holds. Returns false if one of them cannot be read yet. */
@@ -171,7 +168,7 @@ export class QueueDispatcher {
     const queue = this.#queue;
     const { round } = queue;
     const { countMax, bytesMax } = plan.rules;
-    const filter = queue.topicKey === null ? round.inputs.subscription.filter : null;
+    const { filter } = queue.subscription;
     const mayBeBusy = queue.order === Order.KEY && (queue.leased !== undefined || this.#busyKeys.size > 0);
     let most = Math.min(part.countMax, mayBeBusy ? PROBED : Infinity);
     while (plan.hasRoomIn(part) && !round.budget.spent && this.#next < this.#end && queue.room() > 0) {
@@ -198,8 +195,7 @@ export class QueueDispatcher {
   /** Whether the receive can neither have the next message nor pass over it, as far as that is known without reading it. */
   #mustStop(plan: ReceivePlan): boolean {
     const queue = this.#queue;
-    const needsRows = this.#keyName !== null && queue.holdsRetries;
-    const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
+    const isCrowded = queue.isCrowded && queue.isLeft(plan, this.#next);
     queue.round.results.crowded ||= isCrowded;
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
   }
@@ -211,13 +207,12 @@ export class QueueDispatcher {
   #dispatchRecords(plan: ReceivePlan, part: PlannedQueue, bytes: Buffer): number | null {
     const queue = this.#queue;
     const { round } = queue;
-    const keyName = this.#keyName;
-    const isFiltered = plan.rules.filter === round.inputs.subscription.filter;
-    const hasCursors = !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
+    const isFiltered = queue.filterOf(plan) === queue.subscription.filter;
+    const hasCursors = queue.order === Order.KEY || queue.hasKeyCursors || queue.defersKeys;
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       const offset = recordQueueOffset(bytes, at);
-      const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
-      if (hasCursors) round.inputs.keys.note(queue.identity, offset, key);
+      const key = queue.keyOf(bytes, at);
+      if (hasCursors) round.inputs.keys.note(queue.keyCacheId, offset, key);
       round.budget.spend(1, 0);
       if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
       if (queue.keepsInBacklog(part, bytes, at) || this.#joinsTag(part, bytes, at)) continue;
@@ -227,6 +222,7 @@ export class QueueDispatcher {
       ) {
         if (!plan.add(part, offset, key, queue.earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
         queue.useRoom(recordTotalSize(bytes, at));
+        queue.noteRunning(key);
       } else {
         if (queue.order === Order.QUEUE) return offset;
         const hasRoom =
@@ -243,10 +239,9 @@ export class QueueDispatcher {
 
   /** Whether all earlier messages of the key are acknowledged, or are a run of this receive that may go on. */
   #isFree(part: PlannedQueue, key: number, offset: number): boolean {
-    const { topicKey, order, leased } = this.#queue;
+    const { order, leased } = this.#queue;
     if (key === 0) return true;
-    if (topicKey !== null) return key === topicKey;
-    if (this.#deferredKeys.has(key)) return false;
+    if (this.#deferredKeys.has(key) || this.#queue.runsElsewhere(key)) return false;
     if (offset >= this.#queue.heldFrom(key)) return false;
     if (leased?.cursors.get(key) !== undefined && !part.finishedKeys.has(key)) return false;
     if (order !== Order.KEY) return true;

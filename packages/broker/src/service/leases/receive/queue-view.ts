@@ -6,15 +6,19 @@ import { purgedEnd } from '../../../machine/purge.ts';
 import { endOf, isSameSelection, type Selection } from '../../../machine/tables/leases/filter-backlogs.ts';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
-import type { ReadLimits } from '../../../replica/group-port.ts';
+import type { MessageFilter, ReadLimits } from '../../../replica/group-port.ts';
 import { LeasedMessages } from '../../../replica/retention/leased-messages.ts';
-import { hashOf } from '../../keys/key-cache.ts';
-import type { Recipient } from '../subscriptions/group-subscription.ts';
+import { CopyFilter, isCopyFrom } from '../../filter/copy-filters.ts';
+import { copyKeyOf, originKeyOf } from '../../keys/copy-keys.ts';
+import { hashOf, shardingKeyOf, type KeyOfRecord } from '../../keys/key-cache.ts';
+import type { CopySubscription } from '../subscriptions/copy-subscriptions.ts';
+import type { GroupSubscription, Recipient } from '../subscriptions/group-subscription.ts';
 import type { Selections } from '../subscriptions/selections.ts';
-import { BacklogMover } from './backlog-mover.ts';
+import { BacklogMover, type HasRoom } from './backlog-mover.ts';
 import { PlannedQueue, type ReceivePlan } from './receive-plan.ts';
 import type { Records } from './receive-reader.ts';
 import type { Round } from './round.ts';
+import type { RunningKeys } from './running-keys.ts';
 import { SetAside } from './set-aside.ts';
 
 const NO_BACKLOGS = [] as const;
@@ -58,18 +62,29 @@ export class QueueView {
    * messages. Otherwise null.
    */
   readonly topicKey: number | null;
+  readonly subscription: GroupSubscription;
+  /** The key that the row of a message stores. It is kept without an order too, since a member may ask for one at any time. */
+  readonly keyOf: KeyOfRecord;
+  /** The number of the queue in the `KeyCache`. Another group may read a retry topic like any topic, by other keys. */
+  readonly keyCacheId: number;
+  /** Whether a message with a key waits at a cursor even without an order. In a retry topic it may be of a topic that has one. */
+  readonly defersKeys: boolean;
   /** The marks of the messages for absent filters. Null unless a filter of the group is set aside. */
   readonly setAside: SetAside | null;
-  /** The evaluator of backlogs. Null for a retry topic, and for a subscription without filters. */
+  /** The evaluator of backlogs. Null for a subscription without filters. */
   readonly selections: Selections | null;
   /** The planner of this queue's backlogs. Null unless the queue has backlogs, or may have messages that belong in one. */
   readonly mover: BacklogMover | null = null;
+  /** Null unless the queue belongs to the group's retry topic. */
+  readonly #copies: CopySubscription | null;
+  readonly #running: RunningKeys | null;
   /** The number of rows and cursors, including those that this round adds. */
   #size: number;
   #messages: LeasedMessages | null = null;
   #rowsByKey: Map<number, readonly number[] | undefined> | null = null;
 
-  constructor(round: Round, groupQueue: GroupQueue, identity: number) {
+  /** @param running null unless the topic has an order, and the retry topic unfinished messages */
+  constructor(round: Round, groupQueue: GroupQueue, identity: number, running: RunningKeys | null) {
     keepShape(this);
     const { group, topic, queueId } = groupQueue;
     const leased = round.inputs.replica.tables.leases.of(group, topic, queueId);
@@ -82,25 +97,33 @@ export class QueueView {
     this.maxOffset = bounds?.maxOffset ?? 0;
     this.holdsRetries = topic === retryTopicOf(group);
     this.topicKey = topic === round.inputs.topic ? null : hashOf(round.inputs.topic);
-    const { wanted } = round.inputs.subscription;
-    this.setAside = wanted === null || this.holdsRetries ? null : new SetAside(this);
-    this.selections = this.holdsRetries ? null : round.inputs.subscription.setAside.selections;
+    const copies = this.holdsRetries ? round.inputs.copySubscriptions.of(group, round.inputs.topic) : null;
+    this.#copies = copies;
+    this.#running = running;
+    this.subscription = copies?.subscription ?? round.inputs.subscription;
+    this.keyOf = copies === null ? shardingKeyOf : copies.hasKeys ? copyKeyOf : originKeyOf;
+    this.keyCacheId = copies === null ? identity : -2 - identity;
+    this.defersKeys = copies?.hasKeys === true;
+    const { subscription } = this;
+    const { wanted } = subscription;
+    // Marks of an earlier `CopySubscription` must not stay.
+    if (copies !== null && leased !== undefined) leased.setAside = null;
+    this.setAside = wanted === null ? null : new SetAside(this);
+    this.selections = subscription.setAside.selections;
     if (
       this.selections !== null &&
       leased !== undefined &&
       (wanted !== null || leased.backlogs.all.length > 0)
     ) {
-      this.mover = new BacklogMover(
-        this,
-        leased,
-        this.selections,
-        round.inputs.subscription.progressIn(identity),
-      );
-      leased.awaitedFrom = this.selections.awaitedFrom;
-      round.inputs.subscription.noteBacklogs(identity, leased.backlogs.all);
+      this.mover = new BacklogMover(this, leased, this.selections, subscription.progressIn(identity));
+      // Copies in a backlog stay part of the lag: no tool names the filters that they wait for.
+      if (copies === null) leased.awaitedFrom = this.selections.awaitedFrom;
+      subscription.noteBacklogs(identity, leased.backlogs.all);
     }
-    const inFlight = this.holdsRetries ? undefined : leased && orderOfRows(leased, round.inputs.order);
-    this.order = this.topicKey === null ? Math.max(round.inputs.order, inFlight ?? Order.NONE) : Order.NONE;
+    const asked = round.inputs.order;
+    // All topics share a retry queue, so it can have no order of its own, and its rows do not tell that of one topic.
+    if (copies !== null) this.order = copies.hasKeys ? Math.min(asked, Order.KEY) : Order.NONE;
+    else this.order = leased === undefined ? asked : Math.max(asked, orderOfRows(leased, asked));
     this.#size = leased?.size ?? 0;
   }
 
@@ -115,8 +138,38 @@ export class QueueView {
   }
 
   /** The offset from which messages would overtake those that backlogs have for this receive. Infinity without an order. */
-  orderedEndFor({ rules }: ReceivePlan): number {
-    return this.mover === null || this.order === Order.NONE ? Infinity : this.mover.positionOf(rules.filter);
+  orderedEndFor(plan: ReceivePlan): number {
+    if (this.mover === null || this.order === Order.NONE) return Infinity;
+    return this.mover.positionOf(this.filterOf(plan));
+  }
+
+  /** The filter of a receive, as `subscription` has it. */
+  filterOf({ rules: { filter } }: ReceivePlan): MessageFilter | null {
+    return this.#copies === null ? filter : this.#copies.filterFor(this.round.inputs.topic, filter);
+  }
+
+  /** Makes a question about the filters of receives into one about those of `subscription`. */
+  inSubscription(hasRoom: HasRoom): HasRoom {
+    if (this.topicKey === null) return hasRoom;
+    return (one) => one instanceof CopyFilter && one.topic === this.round.inputs.topic && hasRoom(one.inner);
+  }
+
+  /** Whether a row is known to be a copy from another topic, whose receives have their own limit on attempts. */
+  isOfOtherTopic(slot: number): boolean {
+    const { leased, topicKey } = this;
+    if (topicKey === null || leased === undefined || leased.rows.lease(slot) === 0) return false;
+    const origin = leased.originOf(slot);
+    return origin !== topicKey && origin !== 0 && origin !== hashOf(this.groupQueue.topic);
+  }
+
+  /** Whether a message has to wait because its key is in flight in the topic while this is the retry topic, or the other way round. */
+  runsElsewhere(key: number): boolean {
+    return this.#running?.runsElsewhere(key, this.holdsRetries) === true;
+  }
+
+  /** Notes the key of a dispatched message, for `runsElsewhere`. */
+  noteRunning(key: number): void {
+    this.#running?.note(key, this.holdsRetries);
   }
 
   isInBacklog(records: Buffer, at: number): boolean {
@@ -145,7 +198,7 @@ export class QueueView {
    * message in between was delivered.
    */
   #beginKeeping(selection: Selection, offset: number): number {
-    const progress = this.round.inputs.subscription.progressIn(this.identity);
+    const progress = this.subscription.progressIn(this.identity);
     const known = this.leased?.backlogs.all.findLast((one) => isSameSelection(one, selection));
     const end = known === undefined ? -1 : endOf(known);
     progress.keptSince = Math.min(progress.keptSince, offset);
@@ -174,7 +227,7 @@ export class QueueView {
 
   /** Whether a message for another member may begin a cursor of its tag. Such a cursor does not keep the order of keys among tags. */
   takesTagCursor(hasKey: boolean): boolean {
-    const { subscription } = this.round.inputs;
+    const { subscription } = this;
     if (this.#size < TAG_CURSORS_FROM || this.isCrowded || this.holdsRetries || this.room() <= 1)
       return false;
     if (this.order === Order.QUEUE) return false;
@@ -230,7 +283,7 @@ export class QueueView {
     const { replica, order } = this.round.inputs;
     const { topic, queueId } = this.groupQueue;
     const retry = this.topicKey !== null;
-    const hasRuns = this.order === Order.KEY && !this.holdsRetries && !this.isCrowded;
+    const hasRuns = this.order === Order.KEY && !this.isCrowded;
     // Only a consumer that has asked for the order of the queue works through a response in sequence.
     const isSingle =
       this.order === Order.QUEUE && (rules.order !== 'queue' || (this.leased?.cursors.size ?? 0) > 0);
@@ -242,7 +295,8 @@ export class QueueView {
       from,
       backlogs: this.leased?.backlogs.all ?? NO_BACKLOGS,
       backlogRevision: this.leased?.backlogs.revision ?? 0,
-      askedOrder: retry ? Order.NONE : order,
+      origin: this.#copies?.hasKeys === true ? hashOf(this.round.inputs.topic) : 0,
+      askedOrder: this.holdsRetries ? this.order : order,
       isOrdered: this.order !== Order.NONE,
       countMax: isSingle ? 1 : Infinity,
       runMax: this.order === Order.KEY ? (hasRuns ? rules.runMax : 1) : Infinity,
@@ -287,30 +341,30 @@ export class QueueView {
   /** Whether only filters that are set aside accept a message. The work is charged to the round. */
   isSetAside(records: Buffer, at: number): boolean {
     if (this.setAside === null) return false;
-    const { subscription } = this.round.inputs;
+    const { subscription } = this;
     const workBefore = subscription.work;
     const isSetAside = subscription.isSetAside(this.identity, records, at);
     this.round.budget.spend((subscription.work - workBefore) / MESSAGE_NS, 0);
     return isSetAside;
   }
 
-  /**
-   * The member that a message is for. A message in the retry topic has passed a filter before, so any member may have it.
-   */
-  recipientOf({ rules: { filter } }: ReceivePlan, records: Buffer, at: number): Recipient {
+  /** The member that a message is for. Only the receives of its own topic decide about a copy. */
+  recipientOf(plan: ReceivePlan, records: Buffer, at: number): Recipient {
     if (this.isSetAside(records, at)) return 'set-aside';
-    if (filter === null || this.topicKey !== null) return 'this-receive';
-    const { subscription } = this.round.inputs;
+    const filter = this.filterOf(plan);
+    if (filter === null) return 'this-receive';
+    const { subscription } = this;
     const workBefore = filter.work + (subscription.filter?.work ?? 0);
-    const recipient = subscription.recipientOf(filter, records, at);
+    const isForeign = this.topicKey !== null && !isCopyFrom(this.round.inputs.topic, records, at);
+    const recipient = isForeign ? 'another-member' : subscription.recipientOf(filter, records, at);
     this.round.budget.spend((filter.work + (subscription.filter?.work ?? 0) - workBefore) / MESSAGE_NS, 0);
     if (recipient === 'another-member') subscription.leave(filter, this.identity, records, at);
     return recipient;
   }
 
   /** Whether `recipientOf` is known to name another member. */
-  isLeft({ rules }: ReceivePlan, offset: number): boolean {
-    return this.round.inputs.subscription.isLeft(rules.filter, this.identity, offset);
+  isLeft(plan: ReceivePlan, offset: number): boolean {
+    return this.subscription.isLeft(this.filterOf(plan), this.identity, offset);
   }
 
   /**

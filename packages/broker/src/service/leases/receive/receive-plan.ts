@@ -30,7 +30,7 @@ export interface ResumedKey extends CursorName {
 
 interface PartRules extends Pick<
   TakenQueue,
-  'topic' | 'topicIncarnation' | 'queueId' | 'from' | 'backlogRevision'
+  'topic' | 'topicIncarnation' | 'queueId' | 'from' | 'backlogRevision' | 'origin'
 > {
   /** The backlogs that the queue has now. */
   readonly backlogs: readonly FilterBacklog[];
@@ -69,6 +69,7 @@ export class PlannedQueue {
   readonly #backlogRevision: number;
   readonly #from: number;
   readonly #askedOrder: number;
+  readonly #origin: number;
   readonly #attempts: number[] = [];
   readonly #keys: number[] = [];
   readonly #sizes: number[] = [];
@@ -86,6 +87,7 @@ export class PlannedQueue {
     this.runMax = rules.runMax;
     this.#from = this.to = rules.from;
     this.#askedOrder = rules.askedOrder;
+    this.#origin = rules.origin;
     this.#backlogs = rules.backlogs;
     this.#backlogRevision = rules.backlogRevision;
   }
@@ -175,6 +177,7 @@ export class PlannedQueue {
       sizes: this.#sizes,
       order: this.#askedOrder,
       runs: this.hasRuns,
+      origin: this.#origin,
     };
   }
 }

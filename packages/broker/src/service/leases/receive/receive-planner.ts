@@ -15,6 +15,7 @@ import {
 import type { DeliveryLimits } from '../limits/delivery-limits.ts';
 import { EXPIRED, type LeasedLetters } from '../settle/dead-letters.ts';
 import type { LapsedLeases } from '../settle/lapsed-leases.ts';
+import type { CopySubscriptions } from '../subscriptions/copy-subscriptions.ts';
 import type { Subscriptions } from '../subscriptions/subscriptions.ts';
 import { DispatchRound } from './dispatch-round.ts';
 import { ReceivePlan, type PlanRules } from './receive-plan.ts';
@@ -33,6 +34,7 @@ const MIXED_WATCH_MS = 500;
 export interface PlannerParts extends LeaseParts {
   readonly letters: LeasedLetters;
   readonly subscriptions: Subscriptions;
+  readonly copySubscriptions: CopySubscriptions;
   readonly lapsed: LapsedLeases;
   readonly suspects: SuspectTurns;
   readonly deliveryLimits: DeliveryLimits;
@@ -93,6 +95,7 @@ export class ReceivePlanner {
       keys: this.#parts.keys(),
       lapsed: this.#parts.lapsed,
       subscription,
+      copySubscriptions: this.#parts.copySubscriptions,
       group,
       topic,
       order,
@@ -160,7 +163,7 @@ export class ReceivePlanner {
     round.results.include(trial.results);
     // Only a receive gets past messages that no member wants, and a hold or a key may wait for that.
     const isAwaited = trial.inputs.hold !== null || trial.inputs.subscription.wanted !== null;
-    const mustPass = (isAwaited || watch.standby) && plan.queues.length > 0;
+    const mustPass = plan.queues.some(({ retry }) => retry || isAwaited || watch.standby);
     const available = plan.count + trial.results.discarded.size > 0 || trial.budget.spent || mustPass;
     round.trials.set(key, available);
     return available;

@@ -5,6 +5,7 @@ import type { KeyCache } from '../../keys/key-cache.ts';
 import type { KeyHold } from '../../keys/key-holds.ts';
 import type { Allowance } from '../limits/delivery-limits.ts';
 import type { LapsedLeases } from '../settle/lapsed-leases.ts';
+import type { CopySubscriptions } from '../subscriptions/copy-subscriptions.ts';
 import type { GroupSubscription } from '../subscriptions/group-subscription.ts';
 import type { PlannedMove } from './backlog-mover.ts';
 import type { ReceiveReader } from './receive-reader.ts';
@@ -27,7 +28,9 @@ export interface RoundInputs {
   readonly reader: ReceiveReader;
   readonly keys: KeyCache;
   readonly lapsed: LapsedLeases;
+  /** The subscription in the topic. A queue of the retry topic has another; see `QueueView.subscription`. */
   readonly subscription: GroupSubscription;
+  readonly copySubscriptions: CopySubscriptions;
   readonly group: string;
   /** The topic that the receives have asked for. */
   readonly topic: string;

@@ -101,13 +101,15 @@ export class RowDispatcher {
     const rows = this.#rows;
     for (let slot = rows.start; slot < rows.end; slot += 1) {
       if (!rows.isHeld(slot) || rows.lease(slot) !== plan.rules.lease || rows.hasSucceeded(slot)) continue;
-      if (rows.hasLostItsRun(slot)) continue;
+      // The lease may have run out since the first attempt.
+      if (rows.hasLostItsRun(slot) || this.#queue.runsElsewhere(rows.key(slot))) continue;
       const record = this.#queue.readRow(slot, false);
       if (record === 'cold' || (record === 'gone' && this.#isElsewhere(slot))) return false;
       if (record === 'gone') continue;
       plan.add(part, rows.offset(slot), rows.key(slot), rows.attempts(slot), record, 0);
       plan.suspect ||= wasAlone(rows, slot, plan.rules);
       part.hasRuns ||= rows.follows(slot);
+      this.#queue.noteRunning(rows.key(slot));
       this.#dispatched.add(slot);
     }
     return true;
@@ -121,6 +123,7 @@ export class RowDispatcher {
     const attempts = rows.lease(slot) === 0 ? 0 : rows.attempts(slot);
     if (queue.isLeft(plan, offset) || queue.round.inputs.allowance?.yields?.(this.#leased, offset) === true)
       return 'waits';
+    if (queue.runsElsewhere(rows.key(slot))) return 'waits';
     const record = this.#queue.readRow(slot);
     if (record === 'cold') return 'stop';
     // `LostLeases` removes the row, or the next master has the message.
@@ -135,6 +138,7 @@ export class RowDispatcher {
     }
     const attempt = (attempts || queue.earlierAttempts(record, 0)) + 1;
     if (!plan.add(part, offset, rows.key(slot), attempt, record, 0)) return 'stop';
+    queue.noteRunning(rows.key(slot));
     queue.round.inputs.lapsed.superseded(this.#leased, slot);
     // A message that has failed or was lost before would probably take the rest of its run with it.
     if (attempts > 0) part.endRun(rows.key(slot));
@@ -161,12 +165,12 @@ export class RowDispatcher {
     return 'waits';
   }
 
-  /** Whether a row belongs to the requested topic, and no other message of its key has to end first. */
+  /** Whether a row may belong to the requested topic, and no other message of its key has to end first. */
   #isNext(slot: number): boolean {
     const rows = this.#rows;
-    const { topicKey, order } = this.#queue;
+    const { order } = this.#queue;
     const key = rows.key(slot);
-    if (topicKey !== null) return key === 0 || key === topicKey;
+    if (this.#queue.isOfOtherTopic(slot)) return false;
     if (key === 0 || order !== Order.KEY) return true;
     const offsets = this.#queue.rowsOf(key) ?? [];
     // A consumer may be further on in a run whose first acknowledgements are lost.

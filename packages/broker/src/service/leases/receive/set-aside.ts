@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
 import { SetAsideMarks } from '../../../machine/tables/leases/set-aside-marks.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
+import type { GroupSubscription } from '../subscriptions/group-subscription.ts';
 import type { Round } from './round.ts';
 
 const PRUNED_FROM = 1_024;
@@ -14,6 +15,7 @@ interface MarkedQueue {
   readonly leased: LeasedQueue | undefined;
   readonly minOffset: number;
   readonly round: Round;
+  readonly subscription: GroupSubscription;
   readRow(slot: number): Buffer | 'cold' | 'gone';
   isSetAside(records: Buffer, at: number): boolean;
 }
@@ -30,8 +32,8 @@ export class SetAside {
   readonly #queue: MarkedQueue;
 
   constructor(queue: MarkedQueue) {
-    const { leased, identity, round } = queue;
-    const { subscription, replica } = round.inputs;
+    const { leased, identity, round, subscription } = queue;
+    const { replica } = round.inputs;
     this.#queue = queue;
     this.marks = subscription.setAside.marks.get(identity) ?? newMarks(replica, leased);
     subscription.setAside.marks.set(identity, this.marks);

@@ -60,7 +60,7 @@ export class GroupSubscription {
   readonly isByTags: boolean;
   /** Whether a member has asked for an order, even if it is absent now. */
   readonly hadOrder: boolean;
-  readonly #filters: readonly GroupFilter[];
+  readonly filters: readonly GroupFilter[];
   readonly #hasAbsent: boolean;
   /** The offsets that receives have left to other members, by the receive's filter and by queue. */
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
@@ -76,18 +76,18 @@ export class GroupSubscription {
     this.isMixed = filters.some(({ filter }) => filter !== filters[0]?.filter);
     this.isByTags = filters.every(({ expressionType }) => expressionType === ExpressionType.tag);
     this.hadOrder = filters.some((one) => one.order > Order.NONE);
-    this.#filters = filters;
+    this.filters = filters;
     this.#hasAbsent = present.length < filters.length;
   }
 
   /** Whether receives have left messages to a filter that is set aside. */
   get keepsSetAside(): boolean {
-    return this.#filters.some(({ isSetAside, awaitedIn }) => isSetAside && awaitedIn.size > 0);
+    return this.filters.some(({ isSetAside, awaitedIn }) => isSetAside && awaitedIn.size > 0);
   }
 
   /** The work that all filters of the group have done; see `MessageFilter.work`. */
   get work(): number {
-    return this.#filters.reduce((sum, { filter }) => sum + (filter?.work ?? 0), 0);
+    return this.filters.reduce((sum, { filter }) => sum + (filter?.work ?? 0), 0);
   }
 
   recipientOf(own: MessageFilter | null, records: Buffer, at: number): Recipient {
@@ -127,23 +127,23 @@ export class GroupSubscription {
    * Notes which absent filters have a backlog in this queue, for `awaitedIn`. Another master may have made those backlogs.
    */
   noteBacklogs(queue: number, backlogs: readonly FilterBacklog[]): void {
-    for (const one of this.#filters) {
+    for (const one of this.filters) {
       if (hasMembers(one) || one.awaitedIn.has(queue)) continue;
       const name = nameOf(one);
-      const isServed = this.#filters.some((other) => hasMembers(other) && nameOf(other) === name);
+      const isServed = this.filters.some((other) => hasMembers(other) && nameOf(other) === name);
       if (!isServed && backlogs.some(({ filter }) => filter === name)) one.awaitedIn.add(queue);
     }
   }
 
   /** The expressions without a member for which messages wait in this queue. */
   awaitedIn(queue: number): string[] {
-    return this.#filters.flatMap(({ expression, awaitedIn }) => (awaitedIn.has(queue) ? expression : []));
+    return this.filters.flatMap(({ expression, awaitedIn }) => (awaitedIn.has(queue) ? expression : []));
   }
 
   /** Whether only filters without members accept a message. If so, the queue is added to their `awaitedIn`. */
   #waitsForAbsent(queue: number, records: Buffer, at: number): boolean {
     const size = recordTotalSize(records, at);
-    const accepting = this.#filters.filter(({ filter }) => filter?.matches(records, at, size) !== false);
+    const accepting = this.filters.filter(({ filter }) => filter?.matches(records, at, size) !== false);
     if (accepting.some(hasMembers)) return false;
     for (const { awaitedIn } of accepting) awaitedIn.add(queue);
     return accepting.length > 0;

@@ -7,9 +7,11 @@ import {
   type Selection,
 } from '../../../machine/tables/leases/filter-backlogs.ts';
 import type { GroupPort, MessageFilter } from '../../../replica/group-port.ts';
+import { CopyFilter } from '../../filter/copy-filters.ts';
 import type { MessageFilters } from '../../filter/message-filters.ts';
 import { SqlFilter } from '../../filter/sql/sql-filter.ts';
 import { TagFilter, tagsOfText } from '../../filter/tag-filter.ts';
+import { shardingKeyOf, type KeyOfRecord } from '../../keys/key-cache.ts';
 import { hasMembers, type FilterName, type GroupFilter } from './group-filter.ts';
 import { WaitingKeys } from './waiting-keys.ts';
 
@@ -63,6 +65,7 @@ export class Selections {
   readonly #parsedSelections = new WeakMap<readonly string[], Map<string, ParsedSelection>>();
   readonly #byFilter = new Map<GroupFilter, NamedFilter>();
   readonly #replica: Pick<GroupPort, 'clusterVersion'>;
+  readonly #keyOf: KeyOfRecord;
   /** The cluster version for which `#selections` were made. */
   #version = 0;
   #work = 0;
@@ -73,7 +76,9 @@ export class Selections {
     parser: Pick<MessageFilters, 'ofExpression'>,
     replica: Pick<GroupPort, 'clusterVersion'>,
     replaced: Selections | null,
+    keyOf: KeyOfRecord = shardingKeyOf,
   ) {
+    this.#keyOf = keyOf;
     this.#replica = replica;
     this.#parser = parser;
     this.#filters = filters;
@@ -176,7 +181,7 @@ export class Selections {
       own.tags?.has(tag) !== false && !served.some(({ tags }) => tags?.has(tag) === true);
     const candidates = reader.tags ?? own.tags;
     const some = candidates === null ? null : [...candidates].filter(isLeft);
-    const tags = backlog.served.includes(this.servedName(reader)) ? [] : some;
+    const tags = backlog.served.includes(this.servedName(reader)) || differInTopic(own, reader) ? [] : some;
     tagsFor.set(reader.name, tags);
     return tags;
   }
@@ -188,7 +193,9 @@ export class Selections {
     if (known !== undefined) return known;
     const mayOverlap = ({ tags }: NamedFilter): boolean =>
       tags === null || own.tags === null || [...own.tags].some((tag) => tags.has(tag));
-    const earlier = this.#all.slice(0, this.#all.indexOf(own)).filter(mayOverlap);
+    const earlier = this.#all
+      .slice(0, this.#all.indexOf(own))
+      .filter((one) => mayOverlap(one) && !differInTopic(own, one));
     const selection = { filter: own.name, served: earlier.map((one) => this.servedName(one)).sort() };
     this.#selections.set(own, selection);
     return selection;
@@ -224,7 +231,7 @@ export class Selections {
   /** Parses the name of a served filter or a reader. */
   #parseServed(name: string): NamedFilter {
     if (name.startsWith(SERVED_SQL)) return this.#parse(SQL + name.slice(SERVED_SQL.length));
-    const keys = WaitingKeys.parse(name);
+    const keys = WaitingKeys.parse(name, this.#keyOf);
     if (keys !== null) return { name, filter: keys, tags: null, isRefused: false };
     const parsed = this.#parse(name);
     if (parsed.isRefused || !name.startsWith(SQL)) return parsed;
@@ -240,4 +247,9 @@ export class Selections {
     this.#parsed.set(key, parsed);
     return parsed;
   }
+}
+
+/** Whether two filters of a retry topic are for the copies from different topics. */
+function differInTopic({ filter: a }: NamedFilter, { filter: b }: NamedFilter): boolean {
+  return a instanceof CopyFilter && b instanceof CopyFilter && a.topic !== b.topic;
 }

@@ -3,7 +3,7 @@ import { recordQueueOffset } from '@ledgermq/protocol';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import type { FilterBacklog, Selection } from '../../../machine/tables/leases/filter-backlogs.ts';
 import type { MessageFilter } from '../../../replica/group-port.ts';
-import { keyOf, SHARDING_KEY } from '../../keys/key-cache.ts';
+import { shardingKeyOf, type KeyOfRecord } from '../../keys/key-cache.ts';
 
 /** Backlogs store the name: this, then for each key its hash, a colon and the distance of its offset from the one before, in base 36. */
 const PREFIX = 'OTHER_KEYS:';
@@ -29,8 +29,10 @@ export class WaitingKeys implements MessageFilter {
   work = 0;
   readonly #from = new Map<number, number>();
   readonly #narrowed = new Map<Selection, Selection>();
+  readonly #keyOf: KeyOfRecord;
 
-  private constructor(name: string) {
+  private constructor(name: string, keyOf: KeyOfRecord) {
+    this.#keyOf = keyOf;
     this.name = name;
     let offset = 0;
     for (const entry of name.slice(PREFIX.length).split(',')) {
@@ -40,8 +42,8 @@ export class WaitingKeys implements MessageFilter {
   }
 
   /** Null if the name is that of a filter. */
-  static parse(name: string): WaitingKeys | null {
-    return isKeyList(name) ? new WaitingKeys(name) : null;
+  static parse(name: string, keyOf: KeyOfRecord = shardingKeyOf): WaitingKeys | null {
+    return isKeyList(name) ? new WaitingKeys(name, keyOf) : null;
   }
 
   /**
@@ -49,7 +51,11 @@ export class WaitingKeys implements MessageFilter {
    *
    * @param from the offset from which each key waits, by its hash
    */
-  static of(from: ReadonlyMap<number, number>, backlogs: readonly FilterBacklog[]): WaitingKeys | null {
+  static of(
+    from: ReadonlyMap<number, number>,
+    backlogs: readonly FilterBacklog[],
+    keyOf: KeyOfRecord = shardingKeyOf,
+  ): WaitingKeys | null {
     const entries: string[] = [];
     let [left, last] = [roomBeside(backlogs) / 2, 0];
     for (const [key, offset] of [...from].sort((a, b) => a[1] - b[1] || a[0] - b[0])) {
@@ -58,7 +64,7 @@ export class WaitingKeys implements MessageFilter {
       entries.push(entry);
       last = offset;
     }
-    return entries.length === 0 ? null : new WaitingKeys(PREFIX + entries.join(','));
+    return entries.length === 0 ? null : new WaitingKeys(PREFIX + entries.join(','), keyOf);
   }
 
   get bytes(): number {
@@ -72,7 +78,7 @@ export class WaitingKeys implements MessageFilter {
   /** Whether a message does not wait. */
   matches(records: Buffer, at: number): boolean {
     this.work += WORK;
-    return recordQueueOffset(records, at) < (this.#from.get(keyOf(records, at, SHARDING_KEY)) ?? Infinity);
+    return recordQueueOffset(records, at) < (this.#from.get(this.#keyOf(records, at)) ?? Infinity);
   }
 
   /** The selection that `narrow` has made of this one; undefined if it has made none. */
