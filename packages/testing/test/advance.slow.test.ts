@@ -300,3 +300,23 @@ for (const nodes of [1, 3]) {
     await t.throwsAsync(own.advance(1), { message: 'the test cluster has stopped' });
   });
 }
+
+test.serial('advance moves through the pause of a throttle, whose outputs are dropped', async (t) => {
+  await admin.ensureTopic('throttled', { queues: 1, oneBrokerGroup: true });
+  await admin.ensureTopic('receipts', { colocateWith: 'throttled' });
+  const calls: string[] = [];
+  const receipts: string[] = [];
+  await using collector = await collecting('receipts', receipts).start();
+  await using worker = new Worker('throttled', { ...optionsOf(mq), concurrency: 1, maxReconsumeTimes: 0 });
+  worker.subscribe('throttled', ({ body }, { emit }) => {
+    emit({ topic: 'receipts', body: `${body} in call ${calls.push(String(body))}` });
+    return calls.length === 1 ? { throttleFor: 30 * MINUTE } : null;
+  });
+  await worker.start();
+  await producer.send(['a', 'b'].map((body) => ({ topic: 'throttled', body })));
+  await mq.advance(29 * MINUTE, PATIENT);
+  t.deepEqual(calls, ['a']);
+  await mq.advance(MINUTE, PATIENT);
+  t.deepEqual(receipts.sort(), ['a in call 2', 'b in call 3']);
+  t.is(collector.health().state, 'running');
+});

@@ -12,6 +12,7 @@ import {
 import type { GroupFacts, UnattendedGroup } from './facts.ts';
 import { type Finding } from './finding.ts';
 import { checkMissed } from './missed-messages.ts';
+import { checkThrottles } from './throttles.ts';
 
 /** Longer than consumers take to restart. */
 const UNATTENDED_MS = 300_000;
@@ -27,14 +28,19 @@ export function checkGroup(facts: GroupFacts): Finding[] {
 
 function checkProgress(facts: GroupFacts): Finding[] {
   const { group, queues, consumeEnable } = facts;
-  if (consumeEnable && hasConsumers(facts))
+  if (consumeEnable && hasConsumers(facts)) {
+    const throttled = checkThrottles(facts);
+    // A throttle explains why these queues stand still.
+    const others = { ...facts, queues: queues.filter(({ topic }) => !throttled.has(topic)) };
     return [
       ...checkUnattendedTopics(facts),
-      ...checkStuckQueues(facts),
+      ...throttled.values(),
+      ...checkStuckQueues(others),
       ...checkAbsentFilters(facts),
       ...checkBlockedKeys(facts),
       ...checkIdleMembers(facts),
     ];
+  }
   const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const oldestAgeMs = queues.reduce((oldest, queue) => Math.max(oldest, queue.oldestAgeMs), 0);
   return [withoutConsumers({ group, consumeEnable, lag, oldestAgeMs })];
@@ -144,7 +150,9 @@ function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
 function checkBlockedKeys({ group, queues }: GroupFacts): Finding[] {
   const blocked = queues.filter(
     ({ leases, oldestAgeMs }) =>
-      leases?.deletedBehindKey !== undefined || (oldestAgeMs >= UNATTENDED_MS && blocksKeys({ leases })),
+      leases?.deletedBehindKey !== undefined ||
+      // Throttled messages count as waiting for a retry, but have not failed.
+      (oldestAgeMs >= UNATTENDED_MS && blocksKeys({ leases }) && leases?.throttle === undefined),
   );
   return Array.from(
     Map.groupBy(blocked, ({ topic }) => topic),

@@ -33,6 +33,7 @@ export const CHECKS = [
   'limits',
   'no-consumers',
   'missed-messages',
+  'throttled',
   'stuck-queue',
   'blocked-keys',
   'absent-filter',

@@ -23,6 +23,7 @@ interface Inspected {
 export const OF_GROUPS: readonly Check[] = [
   'no-consumers',
   'missed-messages',
+  'throttled',
   'stuck-queue',
   'blocked-keys',
   'absent-filter',

@@ -17,10 +17,11 @@ const SEND_MS: readonly number[] = [1, 3, 5, 7, 10, 25, 50, 100, 250, 500, 1_000
 export class MessageCounters {
   /** By topic and `MessageType`. */
   readonly sent: SeriesTable = new SeriesTable();
-  /** These four by topic and consumer group. */
+  /** These five by topic and consumer group. */
   readonly pulled: SeriesTable = new SeriesTable();
   readonly retries: SeriesTable = new SeriesTable();
   readonly deadLetters: SeriesTable = new SeriesTable();
+  readonly throttles: SeriesTable = new SeriesTable();
   /** Leased messages that were deleted before they were acknowledged. */
   readonly lostLeases: SeriesTable = new SeriesTable();
   /** Messages that were not stored because of their deduplication key, by topic. */
@@ -71,6 +72,7 @@ export class MessageCounters {
       this.pulled,
       this.retries,
       this.deadLetters,
+      this.throttles,
       this.lostLeases,
       this.keyDuplicates,
       this.steps,

@@ -23,6 +23,12 @@ const seriesCounters = [
     'Messages that consumers have returned for a retry.',
   ],
   [
+    'throttles',
+    'messages',
+    'ledgermq_consumer_throttles_total',
+    'Deliveries after which a consumer has asked to pause its group.',
+  ],
+  [
     'lostLeases',
     'messages',
     'ledgermq_lost_leases_total',

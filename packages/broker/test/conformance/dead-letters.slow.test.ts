@@ -57,12 +57,12 @@ test('a dead letter says why it is one, with the words of its consumer as text',
   fail(fixture, 'e', {}, 'LEDGERMQ_DLQ_ERROR\u0001of an earlier letter\u0002');
   fixture.send({ topic: '%RETRY%g', reconsumeTimes: 17, properties: 'UNIQ_KEY\u0001f\u0002' });
   t.deepEqual(failures(fixture), [
-    ['rejected', undefined],
+    ['rejected', 'its consumer rejected it without giving an error'],
     ['exhausted', 'Zeit überschritten'],
     ['exhausted', 'x TAGS y\n'],
     ['rejected', `${'😀'.repeat(FAILURE_TEXT_MAX / 2 - 1)}\ufffd…`],
-    ['rejected', undefined],
-    ['exhausted', undefined],
+    ['rejected', 'its consumer rejected it without giving an error'],
+    ['exhausted', 'its consumer gave it up after its last attempt, and sent no error'],
   ]);
 });
 
@@ -75,10 +75,9 @@ test('the reason gives way to the properties of a message, so that its letter ca
       { error: 'e'.repeat(400) },
       `long\u0001${'x'.repeat(SENT_PROPERTIES_BYTES_MAX - free)}\u0002`,
     );
-  t.deepEqual(failures(fixture), [
-    ['rejected', undefined],
-    ['rejected', 'e'.repeat(400)],
-  ]);
+  const [shortened, whole] = failures(fixture);
+  t.regex(shortened?.join(' ') ?? '', /^rejected e{50,200}…$/);
+  t.deepEqual(whole, ['rejected', 'e'.repeat(400)]);
   for (const { properties } of pulled(fixture))
     t.true(ownPropertyBytes(properties) <= SENT_PROPERTIES_BYTES_MAX);
 });

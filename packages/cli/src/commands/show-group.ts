@@ -97,6 +97,11 @@ const QUEUES: readonly Column<ShownQueue>[] = [
   { title: 'SET ASIDE', cell: ({ leases }) => setAsideText(leases ?? {}), right: true, rare: true },
   ...LEASES,
   {
+    title: 'THROTTLED FOR',
+    cell: ({ leases }) => (leases?.throttle?.leftMs ? durationText(leases.throttle.leftMs) : ''),
+    optional: true,
+  },
+  {
     title: 'UNMOVED FOR',
     cell: ({ stalledMs }) => (stalledMs < BLOCKED_MS ? '' : durationText(stalledMs)),
     optional: true,

@@ -1,5 +1,5 @@
 import { format, inspect, types } from 'node:util';
-import { failureText } from '@ledgermq/protocol';
+import { failureText, throttleMsOf } from '@ledgermq/protocol';
 import { identify, isError, MQError } from '../errors.ts';
 
 /** Thrown by a handler for a message that no retry can process: it goes straight to the dead letters. */
@@ -23,10 +23,13 @@ export interface Failure {
   readonly exhausted?: boolean;
   /** The handler has exceeded `handlerTimeout`, and may still be running. */
   readonly timedOut?: boolean;
+  /** The handler has returned `{ throttleFor }`: the attempt does not count, and the group pauses for `retryAfterMs`. */
+  readonly throttles?: boolean;
 }
 
 const RETRIES: readonly unknown[] = ['RECONSUME_LATER', 'SUSPEND_CURRENT_QUEUE_A_MOMENT'];
 const LIKE_RETRY_AFTER = /^retry[_-]?(after|in|delay|at)[_-]?(ms|millis|milliseconds|s|secs?|seconds)?$/i;
+const LIKE_THROTTLE_FOR = /^throttle[_-]?(for)?[_-]?(ms|millis|milliseconds|s|secs?|seconds)?$/i;
 const LIKE_RETRY = /^(retry|requeue|nack)$/;
 /** Ten years, the highest `timerMaxDelaySec` of a broker. */
 const RETRY_AFTER_MS_MAX = 315_360_000_000;
@@ -39,18 +42,55 @@ export function failureOfResult(result: unknown): Failure | null {
       new TypeError('the handler returned an async function, whose code has not run; call it'),
     );
   if (typeof result !== 'object' || result === null) return null;
+  const throttle = 'throttleFor' in result ? throttleIn(result) : null;
+  if (throttle !== null) return throttle;
   if (!('retryAfter' in result)) {
     const mistake = mistakeIn(result);
     return mistake === null ? null : { error: mistake, retryAfterMs: null, final: false };
   }
   const { retryAfter } = result;
   // A database row may have such a column. In other ambiguous cases, redelivering is safer than dropping the message.
-  if (typeof retryAfter !== 'number' && Object.keys(result).length > 1) return null;
+  if (typeof retryAfter !== 'number' && hasOtherFields(result)) return null;
   if (typeof retryAfter === 'string')
     return failureOfError(new TypeError('the handler returned retryAfter as text; return a number of ms'));
   const isTime = typeof retryAfter === 'number' && !Number.isNaN(retryAfter);
   const retryAfterMs = isTime ? Math.min(Math.max(0, Math.round(retryAfter)), RETRY_AFTER_MS_MAX) : null;
   return { error: null, retryAfterMs, final: false };
+}
+
+/** What a result with the field `throttleFor` asks for. Null if that field means nothing in it. */
+function throttleIn(result: {
+  readonly throttleFor: unknown;
+  readonly retryAfter?: unknown;
+}): Failure | null {
+  const { throttleFor, retryAfter } = result;
+  const isTime = typeof throttleFor === 'number';
+  if (!isTime && (hasOtherFields(result) || typeof retryAfter === 'number')) return null;
+  if (typeof retryAfter === 'number')
+    return failureOfError(
+      new TypeError('the handler returned both retryAfter and throttleFor; return one of them'),
+    );
+  if (typeof throttleFor === 'string')
+    return failureOfError(new TypeError('the handler returned throttleFor as text; return a number of ms'));
+  return {
+    error: null,
+    retryAfterMs: throttleMsOf(isTime ? throttleFor : null),
+    final: false,
+    throttles: true,
+  };
+}
+
+function hasOtherFields(result: object): boolean {
+  return Object.keys(result).some((name) => name !== 'retryAfter' && name !== 'throttleFor');
+}
+
+/** A consumer that pulls can neither give a message back uncounted nor pause its group, so for it a throttle is a failure. */
+export function withoutThrottle(failure: Failure): Failure {
+  if (failure.throttles !== true) return failure;
+  const error = new TypeError(
+    'the handler returned throttleFor, which needs a Worker; this attempt counts as a failure',
+  );
+  return { error, retryAfterMs: failure.retryAfterMs, final: false };
 }
 
 /** Why this result of a handler cannot mean success; null if it can. */
@@ -72,6 +112,8 @@ function mistakeIn(result: object): Error | null {
   const [name = '', other] = ArrayBuffer.isView(result) ? [] : Object.keys(result);
   if (other !== undefined) return null;
   const value: unknown = Reflect.get(result, name) ?? null;
+  if (LIKE_THROTTLE_FOR.test(name) && (typeof value === 'number' || value === true))
+    return new TypeError(`the handler returned { ${name} }; return { throttleFor } with a time in ms`);
   return (LIKE_RETRY_AFTER.test(name) && value !== null) || (LIKE_RETRY.test(name) && value === true)
     ? new TypeError(`the handler returned { ${name} }; return { retryAfter } with a time in ms`)
     : null;

@@ -7,7 +7,14 @@ import type { ConsumeCode, MessageTrace } from '../trace/message-trace.ts';
 import { reasonOf } from '../network/failure-reason.ts';
 import { CallContext } from './call-context.ts';
 import type { CallSource } from './delivery.ts';
-import { failureOfError, failureOfResult, isPromise, textOfFailure, type Failure } from './failure.ts';
+import {
+  failureOfError,
+  failureOfResult,
+  isPromise,
+  textOfFailure,
+  withoutThrottle,
+  type Failure,
+} from './failure.ts';
 import type { MessageListener } from './message-listener.ts';
 import { MissingRequesters, type WaitingRequest } from './missing-requesters.ts';
 
@@ -18,6 +25,8 @@ export interface Call {
   readonly messages: readonly MessageExt[];
   /** Other messages must wait until the listener has really ended, even after a timeout. */
   readonly ordered: boolean;
+  /** Whether the listener may return `{ throttleFor }`. Default false. */
+  readonly mayThrottle?: boolean;
   /** For a listener that gets more than a `CallContext`. */
   createContext?(stopping: AbortSignal): CallContext;
   /** Called exactly once, with null if the messages are processed. */
@@ -241,12 +250,18 @@ export class ListenerCalls {
     return null;
   }
 
-  #end(call: Call, failure: Failure | null, record: Recording | null): void {
+  #end(call: Call, result: Failure | null, record: Recording | null): void {
+    const failure = result === null || call.mayThrottle === true ? result : withoutThrottle(result);
     record?.(codeOf(failure));
     if (failure !== null) {
       const { logger } = this.#options;
       const details = detailsOf(call);
-      if (failure.error === null) logger.info(details, 'a message handler asked for another delivery');
+      if (failure.throttles === true)
+        logger.info(
+          { ...details, ms: failure.retryAfterMs },
+          'a message handler throttled its consumer group',
+        );
+      else if (failure.error === null) logger.info(details, 'a message handler asked for another delivery');
       else logger.warn({ ...details, error: textOfFailure(failure) }, 'a message handler failed');
     }
     call.ended(failure);

@@ -16,6 +16,18 @@ export interface RetryAfter {
   readonly retryAfter: number;
 }
 
+/**
+ * Returned by the handler of a `Worker` when a service tells it to slow down, as with HTTP status 429. The consumer group
+ * pauses in this topic, on all its workers, and then gets the message again. That costs no retry and keeps the order.
+ */
+export interface ThrottleFor {
+  /**
+   * The length of the pause, ms. More than an hour counts as an hour. `NaN`, 0 and a negative time, as from a missing
+   * `Retry-After` header, count as a second.
+   */
+  readonly throttleFor: number;
+}
+
 /** The context that a handler gets with its message. */
 export interface ConsumeContext {
   /**

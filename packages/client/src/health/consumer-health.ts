@@ -4,7 +4,7 @@ export type HealthState =
   | 'starting'
   /** The consumer gets messages when there are any, and when it has room for them. */
   | 'running'
-  /** Nothing is broken, but the consumer gets no messages of some or all topics until somebody acts. */
+  /** Nothing is broken, but the consumer gets no messages of some or all topics until somebody acts or a pause ends. */
   | 'waiting'
   /** The consumer has a fault, and still gets some or all of its messages. */
   | 'degraded'
@@ -27,6 +27,8 @@ export type HealthCause =
   | 'no-name-server'
   /** An operator has paused the consumer group. */
   | 'paused'
+  /** A handler has returned `{ throttleFor }` with 6 s or more, and that time is not over. */
+  | 'throttled'
   /** A subscribed topic does not exist. */
   | 'no-topic'
   /** The application has called `suspend`. */

@@ -15,6 +15,7 @@ const WARNINGS: Readonly<Record<HealthCause, string | null>> = {
   refused: 'a broker refuses the consumer',
   'no-name-server': 'the consumer cannot reach the name servers',
   paused: 'the consumer group is paused',
+  throttled: 'the consumer group is throttled',
   'no-topic': 'topics do not exist yet, waiting for them',
   suspended: null,
   'no-queues': null,

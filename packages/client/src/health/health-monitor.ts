@@ -25,7 +25,14 @@ const FAILURES: readonly HealthCause[] = [
   'refused',
   'no-name-server',
 ];
-const CAUSES: readonly HealthCause[] = [...FAILURES, 'paused', 'no-topic', 'suspended', 'no-queues'];
+const CAUSES: readonly HealthCause[] = [
+  ...FAILURES,
+  'paused',
+  'no-topic',
+  'throttled',
+  'suspended',
+  'no-queues',
+];
 
 const SUSPENDED: Fault = {
   cause: 'suspended',

@@ -50,13 +50,18 @@ export class Backlog {
 
   /**
    * Removes and returns the oldest message; null if there is none. It first gives back those that have waited
-   * too long, because handlers that block the event loop delay the timer.
+   * too long, because handlers that block the event loop delay the timer. So it does with those of a throttled topic.
    */
   take(now: number): Lease | null {
     this.#giveBackUntil(now - WAIT_MS_MAX, now);
-    const lease = this.size === 0 ? null : (this.#leases[this.#next++] as Lease);
-    this.#messages -= lease?.runLength ?? 0;
-    return lease;
+    while (this.size > 0) {
+      const lease = this.#leases[this.#next++] as Lease;
+      this.#messages -= lease.runLength;
+      if (!lease.isThrottled) return lease;
+      lease.giveBack();
+      this.#onGivenBack();
+    }
+    return null;
   }
 
   /** Gives back the messages that have waited for `ms`. Returns the time until the next one has; null if none is left. */

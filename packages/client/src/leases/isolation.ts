@@ -146,7 +146,7 @@ export class Isolation {
     this.#current = { lease, since: clock.monotonic(), hasBegun: false };
     lease.confirm('start', clock, leaseTime, (isValid) => {
       // If the broker was slow, other messages have begun meanwhile.
-      if (isValid && this.#holdsBack && hasRoom()) {
+      if (isValid && this.#holdsBack && hasRoom() && !lease.isThrottled) {
         this.#current = { lease, since: clock.monotonic(), hasBegun: true };
         run(lease);
       } else {

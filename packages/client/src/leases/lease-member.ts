@@ -106,6 +106,9 @@ export class LeaseMember {
       },
       newAttemptId: () => `${prefix}.${(attempts += 1)}`,
       startOf: (topic) => this.#starts.of(topic),
+      throttleTopic: (topic, ms) => {
+        for (const name of this.#brokersOf(topic)) this.#sourceOf(topic, name).settler.throttle(ms);
+      },
       onSettled: () => {
         this.intake.refill();
         this.#checkIdle();

@@ -163,6 +163,7 @@ export class LeaseSource {
       isPassing = response.code === ResponseCode.TOPIC_NOT_EXIST || isTransient(response);
       if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
       this.#watch.succeeded();
+      this.settler.pause.heard(response.extFields);
     } catch (error) {
       this.#watch.failed(error);
       if (!isPassing && !(error instanceof RemotingConnectException) && causeOf(error) !== 'paused')
@@ -171,7 +172,7 @@ export class LeaseSource {
   }
 
   faults(): Fault[] {
-    if (!this.#watch.isFailing) return [];
+    if (!this.#watch.isFailing) return this.settler.pause.faults(this.topic, this.brokerName);
     return this.#watch.faults({
       topic: this.topic,
       brokerName: this.brokerName,
@@ -294,6 +295,7 @@ export class LeaseSource {
         if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
         const leases = this.#leasesIn(response, sentAt, pending);
         this.#watch.succeeded();
+        this.settler.pause.heard(response.extFields);
         return this.#valid(leases);
       } catch (error) {
         await this.#refused(

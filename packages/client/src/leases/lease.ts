@@ -30,16 +30,18 @@ export class Lease implements CallSource {
   /** The number of messages in the run from this one on. */
   runLength = 1;
   /** The action with which the application of a `SimpleConsumer` has settled the message; null if it has not. */
-  ending: SettleAction | null = null;
+  ending: SettleAction | 'throttle' | null = null;
   /** The messages that the handler has emitted; null if there are none. */
   outputs: OutgoingMessage[] | null = null;
   readonly id: number;
   readonly #settler: Settler;
+  readonly #pauseEpoch: number;
   #lost: AbortController | null = null;
   #isWatched = false;
 
   constructor(settler: Settler, message: MessageExt, id: number, receivedAt: number, expiresAt: number) {
     this.#settler = settler;
+    this.#pauseEpoch = settler.pause.epoch;
     this.message = message;
     this.id = id;
     this.receivedAt = receivedAt;
@@ -62,6 +64,11 @@ export class Lease implements CallSource {
 
   get isLost(): boolean {
     return this.#lost?.signal.aborted ?? false;
+  }
+
+  /** Whether the group was throttled since the message was leased, so that it must not begin. */
+  get isThrottled(): boolean {
+    return this.#settler.pause.forbids(this.#pauseEpoch);
   }
 
   /** Whether the handler has an aborted `signal`, and so may return without having done its work. */
@@ -117,6 +124,24 @@ export class Lease implements CallSource {
   failWithGrace(failure: Failure, ms: number, settled: Settled): void {
     this.#settler.withGrace = true;
     this.settle('release', settled, ms, summaryOfFailure(failure) ?? undefined);
+  }
+
+  /** Pauses the group in this topic, and gives the message back for as long, unless it is lost. This delivery does not count. */
+  throttle(ms: number, settled: Settled | null): void {
+    const { message, id: lease } = this;
+    const { queueId, queueOffset } = message;
+    this.#settler.throttleTopic(ms);
+    if (this.isLost) return;
+    this.#settler.add({
+      action: 'release',
+      queueId,
+      queueOffset,
+      lease,
+      ms,
+      message,
+      settled,
+      throttles: true,
+    });
   }
 
   /**

@@ -4,7 +4,7 @@ import type { Lease } from './lease.ts';
 
 /**
  * A message that a `SimpleConsumer` has received. It is hidden from the rest of the consumer group for
- * `leaseTime`. Within that time, call `ack`, `retry`, `retryIn` or `deadLetter`, or get more time with
+ * `leaseTime`. Within that time, call `ack`, `retry`, `retryIn`, `throttleFor` or `deadLetter`, or get more time with
  * `extend`. Otherwise the attempt has failed.
  *
  * Once the message has been delivered again, these methods reject with `ERR_MQ_LEASE_LOST`. Only a late `ack`
@@ -32,6 +32,12 @@ export interface LeasedMessage<T = Buffer> extends MessageExt<T> {
    * @param error the reason, which is stored with the dead letter.
    */
   retry(error?: unknown): Promise<void>;
+  /**
+   * Pauses the consumer group in this topic for `ms` milliseconds, and has the message delivered again afterwards. Use it when a
+   * service tells you to slow down. It costs no retry and keeps the order. More than an hour counts as an hour, and `NaN`, 0 and a
+   * negative time count as a second.
+   */
+  throttleFor(ms: number): Promise<void>;
   /** Moves the message to the dead letters of the group, with this error as the reason. */
   deadLetter(error?: unknown): Promise<void>;
   /** Makes the lease end `ms` milliseconds from now, at most 7 days. Default: `leaseTime`. */
@@ -41,7 +47,7 @@ export interface LeasedMessage<T = Buffer> extends MessageExt<T> {
 /** Settles a lease for a method of `LeasedMessage`. `ms` is undefined for the default. */
 export type Settle = (
   lease: Lease,
-  action: Exclude<SettleAction, 'release'>,
+  action: Exclude<SettleAction, 'release'> | 'throttle',
   ms: number | undefined,
   error: unknown,
 ) => Promise<void>;
@@ -72,6 +78,10 @@ export class SettlingMessage extends MessageExt implements LeasedMessage {
 
   retry(error: unknown = null): Promise<void> {
     return this.#settle(this.#lease, 'retry', undefined, error);
+  }
+
+  throttleFor(ms: number): Promise<void> {
+    return this.#settle(this.#lease, 'throttle', ms, null);
   }
 
   deadLetter(error: unknown = null): Promise<void> {

@@ -1,5 +1,5 @@
 import { atDeadline, type Clock } from '@ledgermq/platform';
-import { INVISIBLE_MS_MAX, lapseNoticeMs } from '@ledgermq/protocol';
+import { INVISIBLE_MS_MAX, lapseNoticeMs, throttleMsOf } from '@ledgermq/protocol';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { badOptions, shutDownError } from '../errors.ts';
@@ -111,7 +111,8 @@ export class OpenLeases {
         if (result === 'dead-letter' && failure !== null) onDeadLetter(lease.message, failure);
         return resolve();
       };
-      lease.settle(action, onResult, ms, (failure && summaryOfFailure(failure)) ?? undefined);
+      if (action === 'throttle') lease.throttle(throttleMsOf(ms), onResult);
+      else lease.settle(action, onResult, ms, (failure && summaryOfFailure(failure)) ?? undefined);
       if (isExtension) return void this.#accounted.add(lease);
       lease.ending = action;
       this.#open.delete(lease);
@@ -169,7 +170,7 @@ export class OpenLeases {
 
 function requireTime(action: string, ms: number | undefined): void {
   if (ms === undefined) return;
-  if (typeof ms !== 'number' || Number.isNaN(ms))
+  if (typeof ms !== 'number' || (Number.isNaN(ms) && action !== 'throttle'))
     throw badOptions(`a time must be a number of ms, not ${ms}`);
   if (action === 'extend' && !(ms >= 1 && ms <= INVISIBLE_MS_MAX))
     throw badOptions(`a lease can be extended by 1 to ${INVISIBLE_MS_MAX} ms, not ${ms}`);

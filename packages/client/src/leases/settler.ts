@@ -16,6 +16,7 @@ import type { ClientCore } from '../network/client-core.ts';
 import { asError } from '../errors.ts';
 import { PERSISTENT, refusalOf } from './lease-answers.ts';
 import type { LeaseConfig } from './lease-options.ts';
+import { KnownPause } from './known-pause.ts';
 
 /** A callback for the broker's result of a settlement, or for the error that has prevented a result. */
 export type Settled = (result: SettleResult | Error, message: MessageExt) => void;
@@ -23,6 +24,8 @@ export type Settled = (result: SettleResult | Error, message: MessageExt) => voi
 interface Entry extends Settlement {
   readonly message: MessageExt;
   readonly settled: Settled | null;
+  /** Whether this release pauses the group for its `ms`. */
+  readonly throttles?: boolean;
 }
 
 export interface SettlerPorts {
@@ -31,6 +34,8 @@ export interface SettlerPorts {
   readonly clock: Clock;
   /** Called when a request has ended. */
   readonly onSettled: () => void;
+  /** Pauses the group in a topic at all its broker groups. */
+  readonly throttleTopic: (topic: string, ms: number) => void;
 }
 
 const REQUESTS_MAX = 4;
@@ -48,8 +53,11 @@ export class Settler {
   readonly brokerName: string;
   /** Whether requests tell the broker that a release with an error counts after a minute; see `WITH_GRACE`. */
   withGrace = false;
+  readonly pause: KnownPause;
   readonly #ports: SettlerPorts;
   #waiting: Entry[] = [];
+  /** The pause that the next request asks for, ms; 0 for none. */
+  #throttleMs = 0;
   #requests = 0;
   /** Requests that `hurry` has sent in this iteration. They do not count for the limit, because no response can be read yet. */
   #hurried = 0;
@@ -57,12 +65,13 @@ export class Settler {
 
   constructor(ports: SettlerPorts, topic: string, brokerName: string) {
     this.#ports = ports;
+    this.pause = new KnownPause(ports.clock);
     this.topic = topic;
     this.brokerName = brokerName;
   }
 
   get isIdle(): boolean {
-    return this.#requests === 0 && this.#waiting.length === 0;
+    return this.#requests === 0 && !this.#hasWork;
   }
 
   /** Whether the broker does not keep up with the settlements. No further messages should then be received from it. */
@@ -72,9 +81,20 @@ export class Settler {
 
   add(entry: Entry): void {
     this.#waiting.push(entry);
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    this.#ports.clock.immediate(this.#flush);
+    this.#schedule();
+  }
+
+  /** Pauses the group in this topic, at all its broker groups. */
+  throttleTopic(ms: number): void {
+    this.throttle(ms);
+    this.#ports.throttleTopic(this.topic, ms);
+  }
+
+  /** Pauses the group in this topic at this broker group. */
+  throttle(ms: number): void {
+    if (this.#throttleMs === 0) this.pause.asked();
+    this.#throttleMs = Math.max(this.#throttleMs, ms);
+    this.#schedule();
   }
 
   /** Sends the waiting settlements now, without waiting for the end of the iteration. */
@@ -84,6 +104,16 @@ export class Settler {
     this.#hurried += this.#requests - before;
   }
 
+  get #hasWork(): boolean {
+    return this.#waiting.length > 0 || this.#throttleMs > 0;
+  }
+
+  #schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#ports.clock.immediate(this.#flush);
+  }
+
   readonly #flush = (): void => {
     this.#scheduled = false;
     this.#hurried = 0;
@@ -91,15 +121,22 @@ export class Settler {
   };
 
   #sendWaiting(requestsMax: number): void {
-    while (this.#waiting.length > 0 && this.#requests < requestsMax)
+    while (this.#hasWork && this.#requests < requestsMax)
       void this.#send(this.#waiting.splice(0, SETTLED_AT_ONCE_MAX));
   }
 
   async #send(entries: readonly Entry[]): Promise<void> {
     this.#requests += 1;
-    const results = await this.#settle(entries).catch(asError);
+    const askedMs = this.#throttleMs;
+    this.#throttleMs = 0;
+    const throttleMs = entries.reduce(
+      (most, { throttles, ms = 0 }) => (throttles === true ? Math.max(most, ms) : most),
+      askedMs,
+    );
+    const results = await this.#settle(entries, throttleMs).catch(asError);
     this.#requests -= 1;
-    if (results instanceof Error) {
+    if (askedMs > 0) this.pause.answered();
+    if (results instanceof Error && entries.length > 0) {
       const details = { topic: this.topic, brokerName: this.brokerName, messages: entries.length };
       this.#ports.config.logger.warn(
         { ...details, error: String(results) },
@@ -113,13 +150,19 @@ export class Settler {
     this.#ports.onSettled();
   }
 
-  async #settle(entries: readonly Entry[]): Promise<SettleResult[]> {
+  async #settle(entries: readonly Entry[], throttleMs: number): Promise<SettleResult[]> {
     const { consumerGroup, maxReconsumeTimes } = this.#ports.config;
-    const header = encodeSettleHeader({ consumerGroup, topic: this.topic, maxReconsumeTimes });
+    const header = encodeSettleHeader({
+      consumerGroup,
+      topic: this.topic,
+      maxReconsumeTimes,
+      throttleMs: throttleMs || undefined,
+    });
     if (this.withGrace) header[WITH_GRACE] = 'true';
     const command = createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, encodeSettlements(entries));
     const response = await this.#ports.core.requests.request(this.brokerName, command, PERSISTENT);
     if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
+    this.pause.heard(response.extFields);
     return decodeSettleResults(response.body, entries.length);
   }
 }

@@ -54,7 +54,8 @@ const LONG_CALL_MS = 50;
  *
  * When the handler resolves, the worker acknowledges the message. When it throws, the message is retried, and
  * becomes a dead letter after its last retry. Messages are delivered at least once, so a handler must be
- * idempotent. By default, a new group starts with the oldest stored message.
+ * idempotent. A handler that a service tells to slow down returns `{ throttleFor }`, which pauses the group
+ * and costs no retry. By default, a new group starts with the oldest stored message.
  *
  * @example
  * ```ts
@@ -355,6 +356,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       if (failure !== null || lease.isLost || this.#suspended || this.#stopping) follower?.giveBack();
       else if (follower !== null) this.#backlog.continueRun(follower);
       if (hasSucceeded && !isSettled) lease.settle('acknowledge', this.#acknowledged);
+      else if (failure?.throttles === true) lease.throttle(failure.retryAfterMs ?? 0, null);
       else if (failure !== null && !lease.isLost) this.#failed(lease, failure, cause);
       this.#hurry(startedAt, now);
     };
@@ -375,7 +377,14 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     };
     const createContext = (stopping: AbortSignal): StepContext =>
       new StepContext(lease, stopping, this.#member.steps.encode);
-    this.#calls.run({ source: lease, messages: [lease.message], ordered: false, createContext, ended });
+    this.#calls.run({
+      source: lease,
+      messages: [lease.message],
+      ordered: false,
+      mayThrottle: true,
+      createContext,
+      ended,
+    });
     if (!hasEnded) this.#renewal.add(lease);
   }
 

@@ -14,6 +14,7 @@ import {
   readText,
   RECEIVED_LEASE_BYTES,
   STANDBY_NOTED,
+  THROTTLED_MS,
   WITH_GRACE,
   writeReceivedLease,
   type Lease,
@@ -41,6 +42,15 @@ const NO_END = refused('parameter-illegal', 'a lease needs an invisible time or 
 
 /** Leases for LedgerMQ's own client and for the gRPC endpoint. */
 export function leaseProcessors({ service, group: replica }: ProcessorParts): Processors<Name> {
+  const withPause = (
+    fields: Record<string, string>,
+    group: string,
+    topic: string,
+  ): Record<string, string> => {
+    const leftMs = service.leases.throttles.leftMs(group, topic);
+    if (leftMs > 0) fields[THROTTLED_MS] = String(leftMs);
+    return fields;
+  };
   return {
     LEDGERMQ_RECEIVE_MESSAGES({ extFields }, context) {
       const header = decodeReceiveHeader(extFields);
@@ -80,25 +90,31 @@ export function leaseProcessors({ service, group: replica }: ProcessorParts): Pr
         const resetTimes = resetTimesOf(replica, request, messages);
         const result =
           (rateWaitMs ?? resetTimes) === undefined ? received : { ...received, rateWaitMs, resetTimes };
-        context.respondPieces({ extFields: encodeReceiveResult(messages.length, result) }, [
-          leases,
-          ...piecesOf(messages),
-        ]);
+        const fields = withPause(encodeReceiveResult(messages.length, result), request.group, request.topic);
+        context.respondPieces({ extFields: fields }, [leases, ...piecesOf(messages)]);
       });
     },
     LEDGERMQ_SETTLE_LEASES({ extFields, body }, context) {
-      const { consumerGroup, topic, maxReconsumeTimes } = decodeSettleHeader(extFields);
+      const { consumerGroup, topic, maxReconsumeTimes, throttleMs } = decodeSettleHeader(extFields);
       const attemptsMax = attemptsOf(maxReconsumeTimes);
       const withGrace = extFields[WITH_GRACE] !== undefined;
       const decoded = decodeSettlements(body);
       const settlements = decoded.map((one) => {
         const { retry, queueId, offset, lease } = handleOf(one);
-        return { topic, retry, queueId, offset, lease, action: actionOf(one, attemptsMax, withGrace) };
+        const action =
+          throttleMs !== undefined && isThrottled(one)
+            ? throttled(one)
+            : actionOf(one, attemptsMax, withGrace);
+        return { topic, retry, queueId, offset, lease, action };
       });
-      const settle = answering<Settled>(context, ({ results }) => ({ body: encodeSettleResults(results) }));
+      const throttle = throttleMs === undefined ? undefined : { topic, ms: throttleMs };
+      const settle = answering<Settled>(context, ({ results }) => ({
+        extFields: withPause({}, consumerGroup, topic),
+        body: encodeSettleResults(results),
+      }));
       const member = extFields[IF_RECEIVING];
       if (member === undefined || service.leases.hasWaited(consumerGroup, topic, member, decoded[0]?.ms ?? 0))
-        perform(service.leases.settle(consumerGroup, settlements, context), settle);
+        perform(service.leases.settle(consumerGroup, settlements, context, throttle), settle);
       else settle({ type: 'settled', results: settlements.map(() => 'stale') });
     },
 
@@ -133,6 +149,22 @@ function handleOf({ queueId, queueOffset, lease }: Lease): LeaseHandle {
 
 function attemptsOf(maxReconsumeTimes: number | null): number | null {
   return maxReconsumeTimes === null || maxReconsumeTimes < 0 ? null : maxReconsumeTimes + 1;
+}
+
+/** Whether a settlement in a request that pauses the group is that of a throttled message. */
+function isThrottled({ action, ms = 0, error }: Settlement): boolean {
+  return action === 'release' && ms > 0 && error === undefined;
+}
+
+function throttled({ ms = 0 }: Settlement): LeaseAction {
+  return {
+    type: 'release',
+    delayMs: ms,
+    counted: false,
+    throttled: true,
+    attemptsMax: Infinity,
+    error: null,
+  };
 }
 
 function actionOf(

@@ -6,6 +6,7 @@ import type { Operation } from '../common/operation.ts';
 import type { NotDone, Settle } from '../common/refusal.ts';
 import type { FilterExpression } from '../filter/message-filters.ts';
 import type { LetterFailure } from '../properties/retry-properties.ts';
+import type { Throttle } from './limits/throttles.ts';
 
 /** Limits of one request. Times in ms. */
 export const leaseRequestLimits = {
@@ -164,6 +165,8 @@ export type LeaseAction =
       readonly counted: boolean;
       /** Whether an uncounted failure counts after all if the message keeps failing in this way; see `GracePeriods`. */
       readonly hasGrace?: boolean;
+      /** Whether its handler has asked to pause the group for `delayMs`; see `Throttles`. */
+      readonly throttled?: boolean;
       /**
        * Whether the consumer may only want to keep the message. If such a release lengthens a lease without
        * an owner, the attempt is no failure.
@@ -188,9 +191,9 @@ export interface Settlement extends LeaseHandle {
 /**
  * The result of one settlement. A handle is valid until its message is dispatched again, even after its time
  * is over. A lapsed handle can still acknowledge.
- * - `done`: the action has taken effect. A message that is already acknowledged or a dead letter also gives
- *   `done`, except for an extension, so a repeated request succeeds.
- * - `dead-letter`: this request has made the message a dead letter.
+ * - `done`: the action has taken effect. A message that is already finished also gives `done`, except for an
+ *   extension, so a repeated request succeeds.
+ * - `dead-letter`: the action reports a failure, and its lease has ended in a dead letter, now or earlier.
  * - `stale`: the handle is not valid, and nothing has changed.
  */
 export type SettlementResult = 'done' | 'dead-letter' | 'stale';
@@ -207,8 +210,13 @@ export interface LeaseOperations {
   receive(request: ReceiveRequest, caller: Caller, settle: Settle<Received | NotDone>): void;
   /** Waits up to `holdMs` until a message is available, and leases nothing. */
   watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void;
-  /** Applies settlements. If the request fails, some of them may still have taken effect. */
-  settle(group: string, settlements: readonly Settlement[], caller: Caller): Operation<Settled | NotDone>;
+  /** Applies settlements, after it has begun the pause of a `throttle`. If the request fails, some of them may still have taken effect. */
+  settle(
+    group: string,
+    settlements: readonly Settlement[],
+    caller: Caller,
+    throttle?: Throttle,
+  ): Operation<Settled | NotDone>;
   /** Number of receives and watches that wait. */
   waiting(group: string, topic: string): number;
   /** Whether a receive of this client waits, or has waited within the last `ms`. Only the last second is sure to be known. */

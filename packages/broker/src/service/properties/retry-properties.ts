@@ -18,7 +18,16 @@ export interface LetterFailure {
   readonly error: string | null;
 }
 
-const EXHAUSTED: LetterFailure = { reason: 'exhausted', error: null };
+/** What a dead letter says if its consumer has said nothing. */
+export const WITHOUT_ERROR: Readonly<Record<DeadLetterReason, string>> = {
+  exhausted: 'no retry was left, and its consumer asked for another delivery without giving an error',
+  rejected: 'its consumer rejected it without giving an error',
+};
+/** RocketMQ's clients send a message to the retry topic themselves when they consume in order, or when a send-back has failed. */
+const GIVEN_UP: LetterFailure = {
+  reason: 'exhausted',
+  error: 'its consumer gave it up after its last attempt, and sent no error',
+};
 
 /**
  * Properties of a redelivered message, including its original topic and id.
@@ -51,7 +60,7 @@ export function retryProperties(
 export function deadLetterProperties(text: string): Buffer {
   return rewriteProperties(
     text,
-    deadLetterChanges(text, valueOf(text, MessageProperty.RETRY_TOPIC), EXHAUSTED),
+    deadLetterChanges(text, valueOf(text, MessageProperty.RETRY_TOPIC), GIVEN_UP),
   );
 }
 
@@ -66,13 +75,15 @@ function deadLetterChanges(text: string, topic: string | null, failure: LetterFa
 }
 
 /**
- * No room is reserved for these, and a dead letter must pass the check of a send like any message that was received. So they are
- * left out if they do not fit. Those of an earlier failure are always removed.
+ * No room is reserved for these, and a dead letter must pass the check of a send like any message that was received. So the
+ * error is shortened to the room that is left. Those of an earlier failure are always removed.
  */
 function failureChanges(text: string, { reason, error }: LetterFailure): PropertyChanges {
+  const room =
+    roomIn(text) - pairBytes(DeadLetterFailure.REASON, reason) - pairBytes(DeadLetterFailure.ERROR, '');
   const wanted = [
     [DeadLetterFailure.REASON, reason],
-    [DeadLetterFailure.ERROR, failureText(error ?? '')],
+    [DeadLetterFailure.ERROR, shortened(failureText(error || WITHOUT_ERROR[reason]), room)],
     [DeadLetterFailure.SINCE, ''],
     [DeadLetterFailure.CONSUMED_BY, ''],
   ] as const;
@@ -93,10 +104,28 @@ export function movedLetterProperties(
 
 /** Sets those that fit, and removes the others and the empty ones. */
 function fitting(text: string, wanted: readonly (readonly [string, string])[]): PropertyChanges {
-  let room = SENT_PROPERTIES_BYTES_MAX - ownPropertyBytes(text);
+  let room = roomIn(text);
   return wanted.map(([name, value]) => {
-    // One separator may be missing after the last property.
-    room -= Buffer.byteLength(name + value) + 3;
+    room -= pairBytes(name, value);
     return [name, room >= 0 && value !== '' ? value : null];
   });
+}
+
+function roomIn(text: string): number {
+  return SENT_PROPERTIES_BYTES_MAX - ownPropertyBytes(text);
+}
+
+/** One separator may be missing after the last property. */
+function pairBytes(name: string, value: string): number {
+  return Buffer.byteLength(name + value) + 3;
+}
+
+/** The text, or as much of it as fits into `bytes` with an ellipsis; empty if nothing does. */
+function shortened(text: string, bytes: number): string {
+  if (Buffer.byteLength(text) <= bytes) return text;
+  const { read } = new TextEncoder().encodeInto(
+    text,
+    new Uint8Array(Math.max(0, bytes - Buffer.byteLength('…'))),
+  );
+  return read === 0 ? '' : `${text.slice(0, read)}…`;
 }

@@ -19,6 +19,8 @@ import { missedIn } from '../offsets/missed-messages.ts';
 import type { OffsetCommitRules } from '../offsets/offset-commit-rules.ts';
 import type { LongPolls } from '../pull/long-polls.ts';
 
+type ThrottleState = NonNullable<NonNullable<HeldQueue['leases']>['throttle']>;
+
 export interface QueueHolderParts {
   readonly context: ServiceContext;
   readonly clients: ClientRegistry;
@@ -28,6 +30,7 @@ export interface QueueHolderParts {
   readonly leases: {
     isActive(group: string, topic: string): boolean;
     absentFilters(queue: GroupQueue): string[];
+    readonly throttles: { stateOf(group: string, topic: string): ThrottleState | undefined };
   };
 }
 
@@ -53,6 +56,7 @@ export function* queueHolders(
     ids.set(clientId, clientId).set(connection.id, clientId);
   const held: HeldQueue[] = [];
   const unattended = new Map<string, boolean>();
+  const throttles = new Map<string, ThrottleState | undefined>();
   for (const { topic, queueId } of queues) {
     if ((held.length > 0 && held.length % QUEUES_PER_TURN === 0) || turns.isOver) yield* turns.pause();
     const place = { group, topic, queueId };
@@ -82,7 +86,11 @@ export function* queueHolders(
       ...(missed !== null && { missed }),
     };
     const active = leases.isActive(group, topic);
-    const found = withLeases(queue, group, active, leases.absentFilters(place), replica);
+    if (!throttles.has(topic)) throttles.set(topic, leases.throttles.stateOf(group, topic));
+    const found = withThrottle(
+      withLeases(queue, group, active, leases.absentFilters(place), replica),
+      throttles.get(topic),
+    );
     if (!unattended.has(topic))
       unattended.set(topic, isUnattended(replica, { name: group, members }, topic, active));
     if (unattended.get(topic) === true) held.push({ ...found, stalledMs: 0, unattended: true });
@@ -92,7 +100,13 @@ export function* queueHolders(
   return { members: clients.consumerIds(group), broadcasting, queues: held };
 }
 
-/** Limits and higher priorities hold a queue back although nothing hangs. A message that does hang shows in its own queue. */
+function withThrottle(queue: HeldQueue, throttle: ThrottleState | undefined): HeldQueue {
+  return throttle === undefined || queue.leases === null
+    ? queue
+    : { ...queue, leases: { ...queue.leases, throttle } };
+}
+
+/** Limits, pauses and higher priorities hold a queue back although nothing hangs. A message that does hang shows in its own queue. */
 function waitsForTurn(
   { topic, leases }: HeldQueue,
   group: string,
@@ -100,6 +114,7 @@ function waitsForTurn(
   replica: ServiceContext['replica'],
 ): boolean {
   if ((leases?.inFlight ?? 0) > 0) return false;
+  if ((leases?.throttle?.leftMs ?? 0) > 0) return true;
   const isRestrained =
     limitsIn(replica.groups.get(group), topic) !== null ||
     hasPriorities(replica.topics.get(topic)?.attributes ?? {});

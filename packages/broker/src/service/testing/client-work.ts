@@ -3,6 +3,7 @@ import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
+import type { Throttles } from '../leases/limits/throttles.ts';
 import type { OffsetCommitRules } from '../offsets/offset-commit-rules.ts';
 
 /** What the consumers that are connected to this replica read. */
@@ -16,12 +17,17 @@ export function subscriptionsOf(clients: ClientRegistry): TestSubscription[] {
 export function* clientWork(
   replica: GroupPort,
   commitRules: OffsetCommitRules,
+  throttles: Pick<Throttles, 'leftMs'>,
   subscriptions: readonly TestSubscription[],
 ): Generator<ClientWork> {
   for (const { group, topic, leases } of subscriptions) {
+    const isPaused = throttles.leftMs(group, topic) > 0;
     for (const { queueId } of replica.topics.topic(topic)?.queues.all() ?? []) {
       const place = { group, topic, queueId };
-      yield* leases ? leasedWork(replica, place) : pulledWork(replica, commitRules, place);
+      if (!leases) yield* pulledWork(replica, commitRules, place);
+      // During a pause, only the handlers that are running can do anything.
+      else
+        for (const work of leasedWork(replica, place)) if (!isPaused || work.heldBy !== undefined) yield work;
     }
   }
   for (const { address, checks } of replica.transactions.open())

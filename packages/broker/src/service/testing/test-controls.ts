@@ -72,18 +72,18 @@ export class TestControls {
   /** Null unless this replica is the master. */
   agenda(told: readonly TestSubscription[]): GroupAgenda | null {
     const { replica, leadership } = this.#context;
-    const { clients, commitRules, scheduleRuns, transactionChecks } = this.#parts;
+    const { clients, commitRules, leases, scheduleRuns, transactionChecks } = this.#parts;
     if (!leadership.current().leading) return null;
     const now = replica.timers.now();
     const nextInMs = Math.min(
-      Math.min(replica.timers.nextDue, this.#nextRetryAt(now)) - now,
+      Math.min(replica.timers.nextDue, this.#nextRetryAt(now), leases.throttles.nextEnd(now)) - now,
       scheduleRuns.nextInMs(),
       transactionChecks.nextInMs(),
     );
     const subscriptions = subscriptionsOf(clients);
     const all = new Map([...told, ...subscriptions].map((one) => [`${one.group} ${one.topic}`, one]));
     const work: ClientWork[] = [];
-    for (const one of clientWork(replica, commitRules, [...all.values()]))
+    for (const one of clientWork(replica, commitRules, leases.throttles, [...all.values()]))
       if (work.push(one) === CLIENT_WORK_MAX) break;
     const { brokerName } = replica;
     return {

@@ -116,13 +116,14 @@ export async function releaseAt(
   await settleAt(cluster, source, settlements, limits).catch(() => undefined);
 }
 
+/** With `throttleMs` it also pauses the group in the topic; see `SettleHeader.throttleMs`. */
 export async function settleAt(
   cluster: Cluster,
-  { brokerName, group, topic }: LeasedTopic,
+  { brokerName, group, topic, throttleMs }: LeasedTopic & { readonly throttleMs?: number | undefined },
   settlements: readonly Settlement[],
   limits: RequestOptions = { retry: whileReachable(ELECTION_MS, ELECTION_MS) },
 ): Promise<SettleResult[]> {
-  const header = encodeSettleHeader({ consumerGroup: group, topic, maxReconsumeTimes: null });
+  const header = encodeSettleHeader({ consumerGroup: group, topic, maxReconsumeTimes: null, throttleMs });
   const options = { ...limits, body: encodeSettlements(settlements) };
   const { body } = await ask(cluster, brokerName, RequestCode.LEDGERMQ_SETTLE_LEASES, header, options);
   return decodeSettleResults(body, settlements.length);

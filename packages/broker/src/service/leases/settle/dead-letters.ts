@@ -7,6 +7,7 @@ import {
   SystemTopic,
   TopicPerm,
 } from '@ledgermq/protocol';
+import { Since } from '../../../machine/cluster-version.ts';
 import { isPurgedAt } from '../../../machine/purge.ts';
 import { INTERNAL_SENDER, NEVER_STORED } from '../../../machine/retries/senders.ts';
 import { pairKey } from '../../../machine/table.ts';
@@ -19,7 +20,7 @@ import { DONE, finalRefusal, notDone, refused, type Done, type NotDone } from '.
 import type { ServiceContext } from '../../common/service-context.ts';
 import type { Delay } from '../../delay/message-delays.ts';
 import { writerOf } from '../../delay/rewrite.ts';
-import { retryProperties, type LetterFailure } from '../../properties/retry-properties.ts';
+import { retryProperties, WITHOUT_ERROR, type LetterFailure } from '../../properties/retry-properties.ts';
 import { retryRecord } from '../../send/send-back.ts';
 import { traced } from '../../common/traced-record.ts';
 import { isPurged } from '../../topics/purged-messages.ts';
@@ -27,7 +28,7 @@ import { countFailure } from '../../send/send-counting.ts';
 import { announcedChange } from '../../topics/announced-change.ts';
 import { OWN_CONNECTION, type LeaseParts } from '../lease-parts.ts';
 import { endsUnsettled } from '../verdict.ts';
-import { EarlierErrors } from './earlier-errors.ts';
+import { EarlierErrors, namesCause } from './earlier-errors.ts';
 import { discardCommand, removeLost } from './lost-leases.ts';
 
 /** One delivery of a message to a group: its queue, its offset and its lease id. */
@@ -45,10 +46,8 @@ export type Buried = { readonly type: 'buried' | 'unchanged' };
 const UNCHANGED: Buried = { type: 'unchanged' };
 const ELSEWHERE = refused('message-missing', 'this master lacks the message, and another member may have it');
 export const EXPIRED: LetterFailure = { reason: 'exhausted', error: null };
-const UNSETTLED: LetterFailure = {
-  reason: 'exhausted',
-  error: 'not acknowledged: its consumers crashed or ran out of time',
-};
+const UNSETTLED = 'not acknowledged: its consumers crashed or ran out of time';
+const RAN_OUT = 'not acknowledged: its lease ran out';
 /** The messages that `burySoon` moves at the same time, at most. */
 const EXPIRING_MAX = 256;
 const RETRY_MS = 1_000;
@@ -106,10 +105,11 @@ export class LeasedLetters {
     const stored = traced(replica.records, found.record);
     const message = copy === undefined ? stored : readRecord(stored.body, 0);
     if (isPurged(replica.tables, message)) return yield* this.#discard(lease);
-    const { rows } = replica.tables.leases.of(group, topic, queueId) as LeasedQueue;
+    const queue = replica.tables.leases.of(group, topic, queueId) as LeasedQueue;
+    const { rows } = queue;
     const slot = rows.find(offset);
     const original = { ...message, reconsumeTimes: rows.attempts(slot) - 1 };
-    const cause = failure === EXPIRED && endsUnsettled(rows, slot) ? UNSETTLED : failure;
+    const cause = failure === null ? null : this.#explained(failure, queue, slot);
     const delay = keepsDelay ? delayUntil(Math.ceil(rows.visibleAt(slot)), replica.timers.stamp()) : null;
     const spec = retryRecord(this.#context, original, { group, failure: cause ?? EXPIRED }, target, delay);
     const properties =
@@ -120,14 +120,27 @@ export class LeasedLetters {
       ...writerOf({ ...spec, properties }),
       ...(delay !== null && { sender: { ...INTERNAL_SENDER, storedFrom: NEVER_STORED, timer: delay.timer } }),
     };
+    const receipted = failure !== null && replica.clusterVersion >= Since.LETTER_RECEIPTS;
+    const command = { type: 'deadLetterLease', ...lease, ...(receipted && { receipted }) } as const;
     const outcome = yield* waitFor<CommandOutcome>((done) =>
-      replica.proposer.proposeWith({ type: 'deadLetterLease', ...lease }, [letter], done),
+      replica.proposer.proposeWith(command, [letter], done),
     );
     if (outcome.type === 'refused' && outcome.reason === 'invalid' && !replica.tables.leases.has(lease))
       return UNCHANGED;
     if (outcome.type !== 'applied') return notDone(outcome);
     if (!keepsDelay) countFailure(this.#parts.counters, replica.topics, original, target.topic);
     return { type: 'buried' };
+  }
+
+  /** The failure with all that this master knows of its cause. */
+  #explained(failure: LetterFailure, queue: LeasedQueue, slot: number): LetterFailure {
+    const { reason, error } = failure;
+    if (namesCause(error)) return failure;
+    const { rows } = queue;
+    const silence = endsUnsettled(rows, slot) ? UNSETTLED : rows.isHeld(slot) ? RAN_OUT : null;
+    const last = (failure === EXPIRED ? silence : error) || WITHOUT_ERROR[reason];
+    const earlier = this.errors.of(queue, rows.offset(slot)) ?? last;
+    return { reason, error: earlier === last ? last : `${last}; an earlier error: ${earlier}` };
   }
 
   *#discardLost(lease: Lease): Operation<Buried | NotDone> {

@@ -18,6 +18,7 @@ import {
   type Settlement,
   type SettlementResult,
 } from '../lease-requests.ts';
+import type { DeliveryLimits } from '../limits/delivery-limits.ts';
 import { isRenewal } from '../older-clients.ts';
 import { earlierFailures, verdictOnFailure } from '../verdict.ts';
 import type { Buried, LeasedLetters } from './dead-letters.ts';
@@ -28,6 +29,7 @@ export interface SettleParts extends Pick<LeaseParts, 'levels' | 'counters' | 'c
   readonly letters: LeasedLetters;
   readonly lapsed: LapsedLeases;
   readonly grace: GracePeriods;
+  readonly deliveryLimits: Pick<DeliveryLimits, 'throttles'>;
 }
 
 interface Part extends SettledQueue {
@@ -82,7 +84,10 @@ export function* settleLeases(
   const work: Operation<Done | NotDone>[] = [];
   const results = settlements.map((): SettlementResult | null => null);
   const judge = (settlement: Settlement, states = new SettledQueues(replica, group)): SettlementResult =>
-    resultIn(states.of(settlement), settlement);
+    mayBury(settlement.action) && hasBuried(replica, group, settlement)
+      ? 'dead-letter'
+      : resultIn(states.of(settlement), settlement);
+  const { throttles } = parts.deliveryLimits;
 
   function* bury(at: number, topic: string, failure: LetterFailure): Operation<Done | NotDone> {
     const settlement = settlements[at] as Settlement;
@@ -101,9 +106,11 @@ export function* settleLeases(
    * Releases a message whose dead letter cannot be stored now, so that the other settlements do not fail.
    * After the last attempt, the next receive tries again.
    */
-  function* postpone(at: number, topic: string, { reason }: LetterFailure): Operation<Done | NotDone> {
+  function* postpone(at: number, topic: string, { reason, error }: LetterFailure): Operation<Done | NotDone> {
     const { queueId, offset, lease } = settlements[at] as Settlement;
-    const attempts = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1)[0]?.attempts ?? 1;
+    const queue = replica.tables.leases.of(group, topic, queueId);
+    const attempts = queue?.list(offset, 1)[0]?.attempts ?? 1;
+    if (queue !== undefined) parts.letters.errors.note(queue, offset, error);
     const delays = [reason === 'exhausted' ? 0 : policyDelayOf(attempts, config, parts)];
     const endings = [LeaseEnding.RELEASE];
     return yield* commit([{ topic, queueId, offsets: [offset], leases: [lease], endings, delays }], [at]);
@@ -122,6 +129,7 @@ export function* settleLeases(
   const listed: number[] = [];
   const floors = new Map<Part, number | undefined>();
   const before = new SettledQueues(replica, group);
+  let progressedIn: string | null = null;
   // V8 optimizes a loop in a generator late.
   settlements.forEach((settlement, at) => {
     const { queueId, offset, lease } = settlement;
@@ -146,6 +154,9 @@ export function* settleLeases(
       return;
     }
     if (action.type === 'release') action = parts.grace.resolve(queue as LeasedQueue, offset, action, now);
+    if (action.type === 'release') noteRelease(parts, queue as LeasedQueue, slot, settlement.topic, action);
+    else if (action.type !== 'extend' && progressedIn !== settlement.topic)
+      throttles.progressed(group, (progressedIn = settlement.topic));
     const failure = letterOf(action, rows, slot, config);
     if (failure !== null) {
       work.push(bury(at, topic, failure));
@@ -176,6 +187,35 @@ export function* settleLeases(
       parts.commitRules.acknowledged({ group, topic, queueId });
   }
   return failure ?? { type: 'settled', results: results as SettlementResult[] };
+}
+
+/** Keeps what the master remembers of a release besides its row. */
+function noteRelease(
+  { deliveryLimits: { throttles }, letters, counters }: SettleParts,
+  queue: LeasedQueue,
+  slot: number,
+  topic: string,
+  { throttled, counted, delayMs, error }: Extract<LeaseAction, { readonly type: 'release' }>,
+): void {
+  const offset = queue.rows.offset(slot);
+  if (counted) throttles.failed(queue, offset, topic);
+  letters.errors.note(queue, offset, error);
+  if (throttled !== true || !queue.rows.isHeld(slot)) return;
+  throttles.noteMessage(queue, offset, { topic, ms: delayMs ?? 0 });
+  counters.throttles.add(topic, queue.group, 1, 0);
+}
+
+/** Whether an action can make its message a dead letter. */
+function mayBury(action: LeaseAction): boolean {
+  return action.type === 'release'
+    ? action.counted || action.hasGrace === true
+    : action.type === 'dead-letter';
+}
+
+/** Whether the lease of a settlement has ended in a dead letter, at this master or an earlier one. */
+function hasBuried(replica: GroupPort, group: string, settlement: Settlement): boolean {
+  const topic = settlement.retry ? retryTopicOf(group) : settlement.topic;
+  return replica.tables.leases.letters.has({ ...settlement, group, topic });
 }
 
 /**
