@@ -61,6 +61,7 @@ export type {
   MessageListenerConcurrently,
   MessageListenerOrderly,
   RetryAfter,
+  ThrottleFor,
 } from './consumer/message-listener.ts';
 export { MessageSelector } from './consumer/message-selector.ts';
 export {
