@@ -1,6 +1,5 @@
 import {
   brokersOf,
-  NotFoundError,
   onEach,
   type Administration,
   type Brokers,
@@ -79,15 +78,8 @@ async function deletionByIds(
 ): Promise<Deletion> {
   const letters = new Map<string, StoredMessage>();
   const warnings: string[] = [];
-  for (const id of ids) {
-    try {
-      const letter = await deadLetters.require(id, group);
-      letters.set(letter.offsetMsgId, letter);
-    } catch (error) {
-      if (!(error instanceof NotFoundError)) throw error;
-      warnings.push(error.message);
-    }
-  }
+  for await (const letter of deadLetters.withIds(ids, group, ({ message }) => warnings.push(message)))
+    letters.set(letter.offsetMsgId, letter);
   const steps = Array.from(letters, ([id, letter]) => ({
     description: `delete ${id} on ${letter.brokerName}`,
     run: async () => void (await deadLetters.delete([letter])),

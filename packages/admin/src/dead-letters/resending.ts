@@ -1,5 +1,6 @@
 import {
   AccessDeniedException,
+  COUNTED_AS,
   hasConditions,
   type Administration,
   type LetterSelection,
@@ -32,18 +33,11 @@ export interface ResendCounts {
   failed: number;
 }
 
-/** Finding out whether a letter was resent costs requests, so `facts` and `effect` are known only after the steps or `preview`. */
+/** Finding out whether letters were resent means reading them, so `facts` and `effect` are known only after the steps or `preview`. */
 export interface ResendTask extends DescribedTask<Readonly<ResendCounts>> {
   /** In place of the steps: goes through the letters, and sends none. */
   preview(progress: Progress): Promise<void>;
 }
-
-const COUNTED_AS: Readonly<Record<ResendResult['result'], keyof ResendCounts>> = {
-  resent: 'resent',
-  'would-be-resent': 'resent',
-  'resent-before': 'resentBefore',
-  failed: 'failed',
-};
 
 /** The step locks the queues of the letters. */
 export function resendLetters(
@@ -121,7 +115,7 @@ async function plan(
         : `Resend ${what}, ${force ? 'also' : 'except'} those that were resent before?`,
     steps: [{ description: `resend ${what}`, run: (progress) => resend(false, progress) }],
     preview: (progress) => resend(true, progress),
-    // With `force`, the key index may be incomplete, and an earlier copy would prove nothing. The acknowledgements have to do.
+    // With `force`, the key index may be incomplete, and an earlier mark would prove nothing. The acknowledgements have to do.
     unmet: async () => (force ? [] : withoutCopy(admin, group, deadLetters.select(group, queues, handled))),
     result: () => ({
       fields: { group, ...counts },

@@ -1,3 +1,5 @@
+import { Buffer } from 'node:buffer';
+import { readFile } from 'node:fs/promises';
 import {
   CommandError,
   deleteLetters,
@@ -9,6 +11,7 @@ import {
   type ResendCounts,
 } from '@ledgermq/admin';
 import {
+  asError,
   failedAt,
   failureLine,
   failureOf,
@@ -38,7 +41,10 @@ import { withRemedy } from './remedies.ts';
 
 type LetterOptions = ClusterOptions & { readonly group?: string };
 
-type ResendFlags = LetterOptions & LetterFilter & ConfirmOptions & ResendOptions & { readonly all: boolean };
+type ResendFlags = LetterOptions &
+  LetterFilter &
+  ConfirmOptions &
+  Omit<ResendOptions, 'body'> & { readonly all: boolean; readonly body?: string; readonly bodyFile?: string };
 
 type DeleteFlags = LetterOptions & LetterFilter & TaskOptions & { readonly resent: boolean };
 
@@ -96,6 +102,8 @@ export function addDeadLetters(program: ClusterCommand): void {
     .argument('[id...]', LETTER_ID)
     .addOption(groupOption())
     .option('--all', 'all dead letters that were not resent before', false)
+    .option('--body <text>', 'correct one letter: send this in place of its body', someText)
+    .option('--body-file <path>', 'the same with the bytes of this file', someText)
     .option('--rate <n>', 'at most this many per second', positiveNumber)
     .option('--to-topic', 'send them to the topic they came from, so that all its groups get them', false)
     .option('--trust-origin <topic>', 'with --to-topic: also those whose original is not found in this topic')
@@ -104,6 +112,7 @@ export function addDeadLetters(program: ClusterCommand): void {
     .confirms()
     .examples(
       'ledgermq dlq resend billing E59EC677A1B204D35C1E2F6B00000007',
+      'ledgermq dlq resend billing E59EC677A1B204D35C1E2F6B00000007 --body-file corrected.json',
       'ledgermq dlq resend billing --all --rate 50',
       'ledgermq dlq resend billing --reason ECONNREFUSED --since 2h',
     )
@@ -244,6 +253,7 @@ async function resend(
     throw new UsageError('which dead letters? give their ids, or a filter, or --all');
   const { reason, exact, key, since, until } = options;
   const selection: LetterSelection = all ? { reason, exact, key, since, until } : { ids: wanted };
+  const body = await correctedBody(options, wanted);
   await requireLetters(admin, group);
   const onLetter = (one: ResendResult): void => {
     const { letter, result } = one;
@@ -251,7 +261,12 @@ async function resend(
     if (options.json) printJson({ group, id: letter.offsetMsgId, msgId: letter.msgId, result, detail });
     else if (result === 'failed' || !all) warn(`${letter.msgId}: ${detail}`);
   };
-  const change = resendLetters(admin, group, selection, { ...options, planning: progressOn(), onLetter });
+  const change = resendLetters(admin, group, selection, {
+    ...options,
+    body,
+    planning: progressOn(),
+    onLetter,
+  });
   let startedAt = 0;
   const starting = (): Progress => {
     startedAt = performance.now();
@@ -265,6 +280,22 @@ async function resend(
     await task.preview(starting());
   }
   report(task.facts, performance.now() - startedAt, { ...options, all });
+}
+
+/** Undefined without a correction. */
+async function correctedBody(
+  { body, bodyFile }: ResendFlags,
+  ids: readonly string[],
+): Promise<Buffer | undefined> {
+  if (body === undefined && bodyFile === undefined) return undefined;
+  if (ids.length !== 1) throw new UsageError('a corrected body needs the id of exactly one letter');
+  if (bodyFile === undefined) return Buffer.from(body ?? '');
+  if (body !== undefined) throw new UsageError('give either --body or --body-file');
+  const bytes = await readFile(bodyFile).catch((error: unknown) => {
+    throw new UsageError(`cannot read --body-file: ${asError(error).message}`);
+  });
+  if (bytes.length === 0) throw new UsageError(`${bodyFile} is empty`);
+  return bytes;
 }
 
 function detailOf(one: ResendResult): string {

@@ -17,6 +17,7 @@ import { brokersOf, ELECTION_MS, type Cluster } from '../cluster.ts';
 import { concurrently, mapConcurrently } from '../concurrently.ts';
 import { NotFoundError, notPossible, refusalBy } from '../errors.ts';
 import { meets, type LetterFilter } from './letter-filter.ts';
+import type { DeadLetterResendResult } from './letter-types.ts';
 import { originRefusal } from './letter-origin.ts';
 import { CopySender, type Copy, type CopyOutcome } from '../messages/copy-sender.ts';
 import type { Messages } from '../messages/messages.ts';
@@ -60,6 +61,14 @@ export type ResendResult = { readonly letter: StoredMessage } & (
   | { readonly result: 'would-be-resent' }
   | { readonly result: 'failed'; readonly error: MQError }
 );
+
+/** The count to which each result adds. */
+export const COUNTED_AS: Readonly<Record<ResendResult['result'], keyof DeadLetterResendResult>> = {
+  resent: 'resent',
+  'would-be-resent': 'resent',
+  'resent-before': 'resentBefore',
+  failed: 'failed',
+};
 
 interface LetterBatch extends MessageQueue {
   readonly letters: LetterPlace[];
@@ -118,7 +127,7 @@ export class DeadLetters {
     filter: LetterFilter = {},
   ): AsyncGenerator<CheckedLetter> {
     const where = (letter: StoredMessage): boolean => meets(letter, filter);
-    return this.#checked(group, this.#messages.newest(queues, count, { where }), false);
+    return this.check(group, this.#messages.newest(queues, count, { where }), false);
   }
 
   /** All letters in the queues of a group's dead-letter topic. */
@@ -126,22 +135,30 @@ export class DeadLetters {
     return this.check(group, this.#messages.read(queues, options));
   }
 
-  /** Finds out whether these letters of a group were resent. Rejects if that needs a key index that is being rebuilt. */
-  check(
+  /**
+   * Finds out whether these letters of a group were resent.
+   *
+   * @param isCertain whether to reject if that needs a key index that is being rebuilt
+   */
+  async *check(
     group: string,
     letters: AsyncIterable<StoredMessage> | Iterable<StoredMessage>,
+    isCertain: boolean = true,
   ): AsyncGenerator<CheckedLetter> {
-    return this.#checked(group, letters, true);
+    for await (const check of new ResentTimes(this.#cluster, this.#messages, group, isCertain).of(letters)) {
+      if (check.denied !== undefined) throw check.denied;
+      yield check;
+    }
   }
 
   /** When a letter of this group was sent again, ms since 1970; null if that did not happen. */
   async resentAt(letter: StoredMessage, group: string): Promise<number | null> {
-    const [checked] = await Array.fromAsync(this.#checked(group, [letter], false));
+    const [checked] = await Array.fromAsync(this.check(group, [letter], false));
     return checked?.resentAt ?? null;
   }
 
   /**
-   * Letters in the queues of a group's dead-letter topic, oldest first; those with ids in the order of these.
+   * Letters in the queues of a group's dead-letter topic, oldest first.
    *
    * @param onRead called with the number of letters that have been compared with a filter
    */
@@ -151,7 +168,7 @@ export class DeadLetters {
     selection: LetterSelection,
     onRead: (count: number) => void = () => undefined,
   ): AsyncGenerator<StoredMessage> {
-    if ('ids' in selection) return this.#withIds(selection.ids, group);
+    if ('ids' in selection) return this.withIds(selection.ids, group);
     let read = 0;
     const where = (letter: StoredMessage): boolean => {
       onRead((read += 1));
@@ -160,6 +177,51 @@ export class DeadLetters {
     return selection.resent === true
       ? resentOf(this.all(group, queues, { where }))
       : this.#messages.read(queues, { where });
+  }
+
+  /**
+   * The letters with these ids, in the order in which each broker has stored them, so that a resend keeps the order of keys. All are
+   * looked up before the first is returned.
+   *
+   * @param onMissing gets the error for an id without a letter. By default it throws that.
+   */
+  async *withIds(
+    ids: readonly string[],
+    group: string,
+    onMissing?: (error: NotFoundError) => void,
+  ): AsyncGenerator<StoredMessage> {
+    // Only the places are kept, because bodies may be large. A letter has two ids.
+    const places = new Map<string, QueueRange & { readonly address: number }>();
+    await mapConcurrently(ids, AT_ONCE, async (id) => {
+      try {
+        const {
+          offsetMsgId,
+          brokerName,
+          topic,
+          queueId,
+          queueOffset: from,
+          record,
+        } = await this.require(id, group);
+        places.set(offsetMsgId, {
+          queue: { brokerName, topic, queueId },
+          from,
+          to: from + 1,
+          address: record.physicalOffset,
+        });
+      } catch (error) {
+        if (!(error instanceof NotFoundError) || onMissing === undefined) throw error;
+        onMissing(error);
+      }
+    });
+    const sorted = [...places.values()].sort(
+      (a, b) => a.queue.brokerName.localeCompare(b.queue.brokerName) || a.address - b.address,
+    );
+    const read = async (place: (typeof sorted)[number]): Promise<StoredMessage[]> =>
+      // The topic may have been deleted and created again.
+      Array.fromAsync(
+        this.#messages.read([place], { where: ({ record }) => record.physicalOffset === place.address }),
+      );
+    for await (const found of concurrently(sorted, AT_ONCE, read)) yield* found;
   }
 
   /** Deletes letters for good, and returns their number. */
@@ -216,17 +278,6 @@ export class DeadLetters {
     }
   }
 
-  async *#checked(
-    group: string,
-    letters: AsyncIterable<StoredMessage> | Iterable<StoredMessage>,
-    isCertain: boolean,
-  ): AsyncGenerator<CheckedLetter> {
-    for await (const check of new ResentTimes(this.#cluster, this.#messages, group, isCertain).of(letters)) {
-      if (check.denied !== undefined) throw check.denied;
-      yield check;
-    }
-  }
-
   async #copyOf(
     { letter, resentAt, denied }: LetterCheck,
     { toTopic, trustOrigin, body }: ResendOptions,
@@ -262,16 +313,6 @@ export class DeadLetters {
       throw notPossible(`${brokerName} can only delete all dead letters of a group; it runs RocketMQ`);
     if (answer.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, answer);
     return batch.letters.length;
-  }
-
-  async *#withIds(ids: readonly string[], group: string): AsyncGenerator<StoredMessage> {
-    // A dead letter has two ids.
-    const seen = new Set<string>();
-    for (const id of ids) {
-      const letter = await this.require(id, group);
-      if (!seen.has(letter.offsetMsgId)) yield letter;
-      seen.add(letter.offsetMsgId);
-    }
   }
 
   async #topicsOf(group: string | null): Promise<[string, TopicOnBroker[]][]> {

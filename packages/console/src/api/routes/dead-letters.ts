@@ -6,6 +6,7 @@ import {
   ledgermq,
   meets,
   operand,
+  storedMessage,
   type LetterFilter as Filter,
   type LetterSelection,
   type Operand,
@@ -87,9 +88,15 @@ export const deadLetterRoutes: readonly Route[] = [
         ...(await summaryOf(letter, call.display)),
         failure: failureLine(failureOf(letter)),
         failedAt: failedAt(letter),
-        resentAt: await caller.admin.deadLetters.resentAt(letter, group),
+        letter: withoutBody(letter),
       }));
-      return { ...page, command: ledgermq('dlq', 'list', operand(group), ...filterFlags(query)) };
+      const letters = page.items.map(({ letter }) => letter);
+      const checked = await Array.fromAsync(caller.admin.deadLetters.check(group, letters, false));
+      const items = page.items.map(({ letter: _, ...item }, i) => ({
+        ...item,
+        resentAt: checked[i]?.resentAt ?? null,
+      }));
+      return { ...page, items, command: ledgermq('dlq', 'list', operand(group), ...filterFlags(query)) };
     },
   }),
   route({
@@ -220,6 +227,12 @@ async function editedBody(
   if (id === undefined || another !== undefined)
     throw new Problem('invalid-request', 'body needs the id of exactly one letter');
   return restoredBody(display, Buffer.from(body), await caller.admin.deadLetters.require(id, group));
+}
+
+/** It keeps no part of the response in memory. */
+function withoutBody({ record, brokerName }: StoredMessage): StoredMessage {
+  const body = Buffer.alloc(0);
+  return storedMessage({ ...record, body, properties: Buffer.from(record.properties) }, brokerName, body);
 }
 
 /** An export must not leave out a broker group. */

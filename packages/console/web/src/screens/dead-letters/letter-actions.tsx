@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Discard, Message, Resend, ResendResult } from '../../data/api.ts';
 import { locate } from '../../data/route.ts';
 import { useResource } from '../../data/use-resource.ts';
+import { BodyEditor } from '../../parts/body-editor.tsx';
 import { ChangeButton, ChangeDialog } from '../../parts/change.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
 import { Choices, Field } from '../../parts/fields.tsx';
@@ -50,12 +51,7 @@ function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: (
     >
       {original !== undefined && isText(original) && isEditable(original) && (
         <Field label="Body, which you can correct">
-          <textarea
-            rows={6}
-            spellcheck={false}
-            value={edited ?? original.content}
-            onInput={(event) => setEdited(event.currentTarget.value)}
-          />
+          <BodyEditor value={edited ?? original.content} onChange={setEdited} />
         </Field>
       )}
       {original?.masked === true && isEditable(original) && <MaskHint />}
@@ -107,4 +103,17 @@ export function LetterActions({
       />
     </>
   );
+}
+
+interface OneLetter {
+  readonly group: string;
+  /** The `offsetMsgId` of the letter. */
+  readonly id: string;
+  /** How the buttons and dialogs call it, such as by its key. Default: its id. */
+  readonly name?: string;
+}
+
+/** Resends, corrects or discards one letter, from a row of any table. */
+export function LetterButtons({ group, id, name = id }: OneLetter): VNode {
+  return <LetterActions small group={group} letters={{ ids: [id] }} what={`the letter ${name}`} />;
 }

@@ -13,7 +13,7 @@ import { Table } from '../../parts/table.tsx';
 import { Ago } from '../../parts/time.tsx';
 import { countOf, number } from '../../text/format.ts';
 import { keyOf, MESSAGE, TOPIC } from '../messages/message-table.tsx';
-import { LetterActions } from './letter-actions.tsx';
+import { LetterActions, LetterButtons } from './letter-actions.tsx';
 
 /** Counting the reasons reads thousands of letters. */
 const LETTERS_MS = 30_000;
@@ -95,14 +95,7 @@ function LetterTable({
         {
           title: 'Actions',
           kind: 'actions',
-          cell: ({ id, keys, msgId }) => (
-            <LetterActions
-              small
-              group={group}
-              letters={{ ids: [id] }}
-              what={`the letter ${keys[0] ?? msgId}`}
-            />
-          ),
+          cell: ({ id, keys, msgId }) => <LetterButtons group={group} id={id} name={keys[0] ?? msgId} />,
         },
       ]}
     />
