@@ -100,3 +100,14 @@ export type {
 } from './admin/timeline/timeline-types.ts';
 export type { ResetOptions } from './admin/groups/reset-options.ts';
 export type { ReplayOptions, ReplayResult } from './admin/groups/replay-options.ts';
+export type {
+  CorrectionOptions,
+  DeadLetterCorrection,
+  DeadLetterDeletion,
+  DeadLetterDescription,
+  DeadLetterFilter,
+  DeadLetterQuery,
+  DeadLetterResendOptions,
+  DeadLetterResendResult,
+  DeadLetterSelection,
+} from './admin/dead-letters/letter-types.ts';

@@ -108,3 +108,4 @@ export { refusesBacklog } from './producer/send-answer.ts';
 export * from './producer/prepared-send.ts';
 export type { TopicRoute } from './network/route-cache.ts';
 export { readReplay, type Replay, type ReplayResult } from './admin/groups/replay-options.ts';
+export { COUNTED_AS } from './admin/dead-letters/dead-letters.ts';

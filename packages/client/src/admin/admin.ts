@@ -12,6 +12,17 @@ import { pauseMs } from '../network/retry-policy.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
 import type { RecallKey, RecallOutcome } from '../producer/recall-by-key.ts';
 import { Administration } from './administration.ts';
+import { LetterMethods } from './dead-letters/letter-methods.ts';
+import type {
+  CorrectionOptions,
+  DeadLetterCorrection,
+  DeadLetterDeletion,
+  DeadLetterDescription,
+  DeadLetterQuery,
+  DeadLetterResendOptions,
+  DeadLetterResendResult,
+  DeadLetterSelection,
+} from './dead-letters/letter-types.ts';
 import { Gaps } from './gaps.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NoResponseError, NotFoundError } from './errors.ts';
@@ -125,6 +136,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
   readonly #timeoutMs: number;
   readonly #cluster: Cluster;
   readonly #admin: Administration;
+  readonly #letters: LetterMethods;
   readonly #search: Search<string[]>;
   readonly #stop: AbortController = new AbortController();
 
@@ -139,6 +151,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
     this.#timeoutMs = options.timeout ?? START_TIMEOUT_MS;
     this.#cluster = new Cluster(config.namesrvAddresses, ports, config.credentials);
     this.#admin = new Administration(this.#cluster);
+    this.#letters = new LetterMethods(this.#admin, () => this.#brokers());
     const search = loggedSearches(config.logger, ports.clock, this.#stop.signal);
     this.#search = search(() => {
       this.#cluster.forgetInfo();
@@ -409,6 +422,53 @@ export class DefaultMQAdmin implements AsyncDisposable {
     const gaps = new Gaps(this.#cluster);
     const topic = options.topic === undefined ? undefined : nameOf(options.topic);
     return explainer.explain(await explainer.locate(id, topic, gaps), group, gaps);
+  }
+
+  /**
+   * The newest dead letters of a group that meet the conditions, oldest first.
+   *
+   * @throws MQClientException if the group has no dead letters and does not exist.
+   */
+  deadLetters(group: string, query: DeadLetterQuery = {}): Promise<DeadLetterDescription[]> {
+    return this.#letters.list(group, query);
+  }
+
+  /**
+   * Delivers dead letters again, only to their group, in order by sharding key and with the full number of attempts. Those that were
+   * resent before are left out, so a call that has failed can be repeated.
+   *
+   * @throws MQBrokerException if some could not be sent. The later letters of their sharding keys are then not sent either.
+   */
+  resendDeadLetters(
+    group: string,
+    selection: DeadLetterSelection,
+    options: DeadLetterResendOptions = {},
+  ): Promise<DeadLetterResendResult> {
+    return this.#letters.resend(group, selection, options);
+  }
+
+  /**
+   * Resends one dead letter with another body. The letter keeps its own body, and counts as resent.
+   *
+   * @param id the `id` of the letter, or a `msgId` for the newest letter of that message
+   * @throws MQBrokerException if it was resent before, unless `force` is true.
+   */
+  correctDeadLetter<T>(
+    group: string,
+    id: string,
+    correction: DeadLetterCorrection<T>,
+    options: CorrectionOptions = {},
+  ): Promise<DeadLetterResendResult> {
+    return this.#letters.correct(group, id, correction, options);
+  }
+
+  /** Deletes dead letters for good, and returns their number. An id without a letter is no error. */
+  deleteDeadLetters(
+    group: string,
+    selection: DeadLetterSelection<DeadLetterDeletion>,
+    options: DryRunOptions = {},
+  ): Promise<{ readonly deleted: number }> {
+    return this.#letters.delete(group, selection, options);
   }
 
   /** Closes all connections. Never rejects. */
