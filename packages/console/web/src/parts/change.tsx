@@ -26,7 +26,7 @@ interface ChangeProps<Effect> {
   readonly change: ApiRequest | null;
   readonly details?: (effect: Effect) => ComponentChildren;
   /** What to announce afterwards, if the change has more to say than its effect. */
-  readonly outcome?: (effect: Effect) => Outcome;
+  readonly outcome?: (effect: Effect) => Outcome | undefined;
   /** The query, from a preview, with which a repetition of the change has no second effect. */
   readonly once?: (effect: Effect) => string;
   readonly onDone?: (effect: Effect) => void;
