@@ -62,6 +62,7 @@ export class FakeNode {
     this.orders.push(body);
     const reason = this.refusals.shift();
     if (reason !== undefined) return { accepted: false, reason };
+    if ('preferredLeader' in body) return { accepted: true };
     if (body.to !== undefined) {
       this.leader = body.to;
       return { accepted: true };

@@ -31,6 +31,6 @@ export function shareMasters(
   }
   const idle = takers.filter((id) => load(id) === 0);
   if (idle[0] === undefined || electing.length === 0) return { actions, warnings: [] };
-  const remedy = `\`ledgermq transfer BROKER ${shellWord(idle[0])} --prefer\` moves one, and \`ledgermq brokers add\` adds one`;
+  const remedy = `\`ledgermq transfer BROKER ${shellWord(idle[0])}\` moves one, and \`ledgermq brokers add\` adds one`;
   return { actions, warnings: [`${idle.join(', ')} will be master of no broker group; ${remedy}`] };
 }

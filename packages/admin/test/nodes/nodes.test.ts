@@ -84,10 +84,7 @@ test('new nodes get their share of the masters, or the operator gets the command
   t.deepEqual([outline(six).slice(6), six.warnings], [['b0 prefers n4', 'b1 prefers n5'], []]);
   for (const plan of [preferring('n1', 'n2', 'n3'), preferring(null, null, null)]) {
     t.is(plan.actions.length, 3);
-    t.regex(
-      plan.warnings.join(),
-      /n4, n5 will be master of no broker group; `ledgermq transfer BROKER n4 --prefer`/,
-    );
+    t.regex(plan.warnings.join(), /n4, n5 will be master of no broker group; `ledgermq transfer BROKER n4`/);
   }
 });
 

@@ -25,9 +25,12 @@ import { printJson } from '../screen/results.ts';
 import { printTable, type Column } from '../screen/table.ts';
 import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';
 
-const BROKERS: readonly Column<BrokerState>[] = [
+type BrokerRow = BrokerState & { readonly preferredMaster: string | null };
+
+const BROKERS: readonly Column<BrokerRow>[] = [
   { title: 'BROKER GROUP', cell: ({ brokerName }) => brokerName, long: true },
   { title: 'MASTER', cell: ({ master, replicas }) => master ?? (replicas.length === 0 ? 'unknown' : 'none') },
+  { title: 'PREFERRED', cell: ({ preferredMaster }) => preferredMaster ?? '', optional: true },
   { title: 'VOTERS', cell: ({ voters, mode }) => (hasFixedMaster({ mode }) ? '-' : voters.join(',')) },
   {
     title: 'COPIES',
@@ -93,15 +96,20 @@ async function status({ cluster }: Administration, options: ClusterOptions & Bro
     ),
   );
   const isWhole = options.broker === undefined && options.cluster === undefined;
-  const known = await knownCluster(cluster, isWhole ? states : []);
+  const all = await knownCluster(cluster, states);
+  const known = isWhole ? all : { nodes: [], groups: [] };
   states.push(...(await unregisteredBrokers(cluster, known, names)));
   const findings = worstFirst([...states.flatMap(checkAvailability), ...checkKnownCluster(known)]);
   if (findings.some(({ severity }) => severity === 'critical')) process.exitCode = 1;
+  const brokers = states.map((state): BrokerRow => {
+    const group = all.groups.find(({ brokerName }) => brokerName === state.brokerName);
+    return { ...state, preferredMaster: hasFixedMaster(state) ? null : (group?.preferredLeader ?? null) };
+  });
   if (options.json) {
-    for (const state of states) printJson({ ...state, findings: worstFirst(checkAvailability(state)) });
+    for (const state of brokers) printJson({ ...state, findings: worstFirst(checkAvailability(state)) });
     return;
   }
-  await printTable(states, BROKERS, process.stdout);
+  await printTable(brokers, BROKERS, process.stdout);
   print();
   const rows = states.flatMap(({ brokerName, mode, voters, replicas }) =>
     replicas.map((replica) => ({ ...replica, brokerName, mode, voters })),

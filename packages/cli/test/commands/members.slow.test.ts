@@ -74,14 +74,22 @@ test('a change that costs redundancy has to be confirmed', async (t) => {
 test('a transfer waits for one that is under way, and asks the next master', async (t) => {
   const node = await startNode(t);
   node.refusals = ['transferring', 'not-leader'];
-  const result = await runCli(['transfer', 'broker-a', 'n2', '--admin', node.address]);
+  const result = await runCli(['transfer', 'broker-a', 'n2', '--no-prefer', '--admin', node.address]);
   t.like(result, { code: 0, stdout: 'n2 is master of broker-a\n' });
   t.is(node.orders.length, 3);
 });
 
+test('a transfer changes the preferred master', async (t) => {
+  const node = await startNode(t);
+  const transfer = ['transfer', 'broker-a', '--admin', node.address];
+  t.is((await runCli([...transfer, 'n2'])).code, 0);
+  t.deepEqual(node.orders, [{ preferredLeader: 'n2' }, { to: 'n2' }]);
+  t.is((await runCli([...transfer, 'n2', '--auto'])).code, 2);
+});
+
 test('requests contain the admin token from the option or the environment', async (t) => {
   const node = await startNode(t);
-  const transfer = ['transfer', 'broker-a', 'n2', '--admin', node.address];
+  const transfer = ['transfer', 'broker-a', 'n2', '--no-prefer', '--admin', node.address];
   t.like(await runCli(transfer), { code: 0, stdout: 'n2 is master of broker-a\n' });
   node.leader = 'n1';
   await runCli(transfer, { env: { LEDGERMQ_ADMIN_TOKEN: 'from-the-environment' } });

@@ -77,7 +77,7 @@ export const transfer: Drawing = (site, random) => {
   const isMoot = (): boolean => !site.groupsOf(to).includes(group) || site.leaving.has(to);
   return {
     command: 'transfer',
-    args: [group, to, ...(prefer ? ['--prefer'] : [])],
+    args: [group, to, ...(prefer ? [] : ['--no-prefer'])],
     change: (changes) => changes.transfer(group, to, prefer),
     isDone: () => hasLed(site, to, group, since),
     isShownBy: ({ groups }) =>

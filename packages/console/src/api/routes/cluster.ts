@@ -1,4 +1,5 @@
-import { drainNode, electionsOf, execute, resumeNode, transferMaster, type Change } from '@ledgermq/admin';
+import { drainNode, electionsOf, execute, hasFixedMaster, resumeNode, transferMaster } from '@ledgermq/admin';
+import type { Change } from '@ledgermq/admin';
 import { ledgermq, type BrokerState } from '@ledgermq/client/internal';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
 import { CANNOT_PAUSE, system } from '@ledgermq/platform';
@@ -32,14 +33,15 @@ export const clusterRoutes: readonly Route[] = [
       const nodes = nodesOf(value, local);
       for (const { nodeId, reachable, spare } of nodes)
         if (!reachable && !spare) gaps.add({ source: nodeId, reason: 'it does not respond' });
-      return { time, nodes, brokers: value.brokers.map(brokerJson), command: ledgermq('status') };
+      const brokers = value.brokers.map((one) => brokerJson(one, value.known));
+      return { time, nodes, brokers, command: ledgermq('status') };
     },
   }),
   route({
     method: 'POST',
     path: '/brokers/:broker/transfer',
     id: 'transferMaster',
-    summary: 'Make another node the master of a broker group',
+    summary: 'Make another node the master of a broker group, also after later failures',
     params: BrokerPath,
     query: ChangeQuery,
     body: Transfer,
@@ -47,10 +49,9 @@ export const clusterRoutes: readonly Route[] = [
     async handle({ params: { broker }, query: { dryRun = false }, body: { to }, caller, nodes }) {
       await caller.cluster.brokers({ broker });
       const { ports } = await nodeAccess(nodes, caller.cluster);
-      return {
-        ...(await carryOut(transferMaster(ports, broker, to), dryRun)),
-        command: ledgermq('transfer', broker, to),
-      };
+      const change = await carryOut(transferMaster(ports, broker, to), dryRun);
+      expireKnownCluster(caller);
+      return { ...change, command: ledgermq('transfer', broker, to ?? '--auto') };
     },
   }),
   route({
@@ -95,10 +96,15 @@ export function nodesOf({ brokers, known }: Survey, local: LocalNodes | null): C
   });
 }
 
-function brokerJson({ state, answers, loads }: Survey['brokers'][number]): BrokerGroup {
+function brokerJson(
+  { state, answers, loads }: Survey['brokers'][number],
+  { groups }: Survey['known'],
+): BrokerGroup {
   const { brokerName, mode, master, failuresTolerated, voters } = state;
+  const group = groups.find((one) => one.brokerName === brokerName);
   return {
     ...{ brokerName, mode, master, failuresTolerated },
+    preferredMaster: hasFixedMaster(state) ? null : (group?.preferredLeader ?? null),
     replicas: state.replicas.map((replica) => {
       const { nodeId, role, term, lastIndex, commitIndex, appliedIndex, lag, diskUsedRatio, work, problem } =
         replica;

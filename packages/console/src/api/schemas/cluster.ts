@@ -61,6 +61,9 @@ export const BrokerGroup = Type.Object(
     brokerName: Type.String(),
     mode: nullable(text('`raft`, `classic-sync` or `classic-async`.')),
     master: nullable(text('The node that is master or, if that does not respond, that the others follow.')),
+    preferredMaster: nullable(
+      text('The node to which the role returns while that is healthy and not drained.'),
+    ),
     failuresTolerated: count('How many more replicas may fail before it refuses messages.'),
     replicas: Type.Array(Replica),
     elections: Type.Array(Election, { description: 'The latest that its running nodes saw, oldest first.' }),
@@ -93,7 +96,12 @@ export const ClusterState = answer('ClusterState', {
 export type ClusterState = Static<typeof ClusterState>;
 
 export const BrokerPath = input({ broker: BrokerName });
-export const Transfer = input({ to: NodeId });
+export const Transfer = input({
+  to: Type.Union([NodeId, Type.Null()], {
+    description:
+      'Becomes master and preferred master. Null prefers the voter that spreads the masters most evenly.',
+  }),
+});
 export type Transfer = Static<typeof Transfer>;
 
 export const NodeActionPath = input({

@@ -22,9 +22,10 @@ interface ReplicaProps {
   readonly replica: Replica;
   readonly first: number;
   readonly elects: boolean;
+  readonly isPreferred: boolean;
 }
 
-function ReplicaRow({ replica, first, elects }: ReplicaProps): VNode {
+function ReplicaRow({ replica, first, elects, isPreferred }: ReplicaProps): VNode {
   const { nodeId, role, voter, term, lastIndex, commitIndex, lag, problem } = replica;
   /** A replica that does not respond keeps its last known log, which the others then leave behind. */
   const known = useRef<LogEnd | null>(null);
@@ -41,6 +42,11 @@ function ReplicaRow({ replica, first, elects }: ReplicaProps): VNode {
             {role === 'slave' && elects ? (voter ? 'follower' : 'learner') : (role ?? 'no response')}
           </Badge>
         </span>
+        {isPreferred && (
+          <span class="detail" title="The master role returns to it while it is healthy and not drained">
+            preferred
+          </span>
+        )}
         {term !== null && <span class="detail">term {term}</span>}
         <span class="detail end">
           {log !== null && end}
@@ -59,10 +65,15 @@ function ReplicaRow({ replica, first, elects }: ReplicaProps): VNode {
   );
 }
 
-function successorsOf({ replicas, master }: BrokerGroup): readonly string[] {
-  return replicas
+/** No node has this id. */
+const AUTOMATIC = '';
+
+/** The present master can be chosen too, if it would otherwise give the role back. */
+function successorsOf({ replicas, master, preferredMaster }: BrokerGroup): readonly string[] {
+  const others = replicas
     .filter(({ nodeId, voter, role }) => voter && role !== null && nodeId !== master)
     .map(({ nodeId }) => nodeId);
+  return master === null || master === preferredMaster ? others : [...others, master];
 }
 
 function TransferDialog({
@@ -73,32 +84,25 @@ function TransferDialog({
   readonly onClose: () => void;
 }): VNode {
   const [successors] = useState(successorsOf(broker));
-  const [to, setTo] = useState(successors[0] ?? '');
+  const [to, setTo] = useState(successors[0] ?? AUTOMATIC);
   return (
     <ChangeDialog
       title={`Choose the master of ${broker.brokerName}`}
       confirm="Hand over"
-      change={
-        to === ''
-          ? null
-          : {
-              method: 'POST',
-              path: locate(['brokers', broker.brokerName, 'transfer']),
-              body: { to } satisfies Transfer,
-            }
-      }
+      change={{
+        method: 'POST',
+        path: locate(['brokers', broker.brokerName, 'transfer']),
+        body: { to: to === AUTOMATIC ? null : to } satisfies Transfer,
+      }}
       onClose={onClose}
     >
-      {to === '' ? (
-        <p>No other voter responds.</p>
-      ) : (
-        <Choices
-          label="New master"
-          choices={Object.fromEntries(successors.map((id) => [id, id]))}
-          value={to}
-          onChange={setTo}
-        />
-      )}
+      <Choices
+        label="New master"
+        choices={{ ...Object.fromEntries(successors.map((id) => [id, id])), [AUTOMATIC]: 'Automatic' }}
+        value={to}
+        onChange={setTo}
+      />
+      <p class="muted">The choice lasts. While that node is down, sick or drained, another one stands in.</p>
     </ChangeDialog>
   );
 }
@@ -119,7 +123,13 @@ export function BrokerCard({ broker }: { readonly broker: BrokerGroup }): VNode 
     <Card title={brokerName} aside={<Health broker={broker} />}>
       <ul class="replicas">
         {replicas.map((replica) => (
-          <ReplicaRow key={replica.nodeId} replica={replica} first={first} elects={mode === 'raft'} />
+          <ReplicaRow
+            key={replica.nodeId}
+            replica={replica}
+            first={first}
+            elects={mode === 'raft'}
+            isPreferred={replica.nodeId === broker.preferredMaster}
+          />
         ))}
       </ul>
       <div class="pager">
