@@ -21,7 +21,7 @@ import {
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
 import { countText, durationText } from '@ledgermq/platform';
-import { reserveTimeValue, TOPIC_OPTIONS, type TopicQueueStats } from '@ledgermq/protocol';
+import { leavesFor, reserveTimeValue, TOPIC_OPTIONS, type TopicQueueStats } from '@ledgermq/protocol';
 import { InvalidArgumentError } from 'commander';
 import { addAttributeFlags, attributeChanges } from '../options/attributes.ts';
 import { duration, positiveNumber, wholeNumber } from '../options/values.ts';
@@ -42,7 +42,7 @@ type ChangeOptions = TaskOptions & BrokerSelection & Omit<TopicSettings, keyof t
 interface TopicSummary extends TopicFeatures {
   readonly topic: string;
   readonly brokerNames: readonly string[];
-  /** Total over all brokers. */
+  /** Those that get new messages, in all broker groups. */
   readonly queues: number;
   readonly perm: string;
   readonly messages: number;
@@ -172,11 +172,14 @@ async function list({ cluster, topics }: Administration, options: ListOptions): 
     return;
   }
   const rows = concurrently(found, TOPICS_AT_ONCE, async ([topic, places]): Promise<TopicSummary> => {
-    const brokerNames = brokersOf(places);
-    const { messages, lastUpdateTimestamp } = await topics.stats(topic, brokerNames);
-    const queues = places.reduce((sum, { config }) => sum + config.writeQueueNums, 0);
-    const perm = permText(places.reduce((bits, { config }) => bits | config.perm, 0));
-    const features = featuresOf((places[0] as TopicOnBroker).config);
+    const { messages, lastUpdateTimestamp } = await topics.stats(topic, brokersOf(places));
+    // A topic that has moved keeps only its old messages in the other broker groups.
+    const staying = places.filter(({ config }) => leavesFor(config.attributes) === null);
+    const homes = staying.length > 0 ? staying : places;
+    const brokerNames = brokersOf(homes);
+    const queues = staying.reduce((sum, { config }) => sum + config.writeQueueNums, 0);
+    const perm = permText(homes.reduce((bits, { config }) => bits | config.perm, 0));
+    const features = featuresOf((homes[0] as TopicOnBroker).config);
     return { topic, brokerNames, queues, perm, messages, lastUpdateTimestamp, ...features };
   });
   await printResults(rows, { columns: LIST, json: options.json, none });

@@ -21,6 +21,7 @@ import {
   fromFields,
   givenOptions,
   hasPriorities,
+  leavesFor,
   levelOfQueue,
   optionFlags,
   reserveTimeMs,
@@ -124,6 +125,7 @@ export const topicRoutes: readonly Route[] = [
           brokerName,
           readQueues: config.readQueueNums,
           writeQueues: config.writeQueueNums,
+          movingTo: leavesFor(config.attributes),
           readable: (config.perm & TopicPerm.read) !== 0,
           writable: (config.perm & TopicPerm.write) !== 0,
           retentionMs: reserveTimeMs(config.attributes),
@@ -248,7 +250,9 @@ async function statsOfAll({ caller, gaps }: Call, topics: readonly string[]): Pr
 }
 
 function summaryOf(call: Call, topic: string, stats: readonly Listed[]): TopicSummary {
-  const [first] = stats.flatMap(({ places = [] }) => places);
+  const places = stats.flatMap((one) => one.places ?? []);
+  const staying = places.filter(({ config }) => leavesFor(config.attributes) === null);
+  const [first = places[0]] = staying;
   const details = {
     ...detailsOf(call, stats),
     features: first === undefined ? null : featuresOf(first.config),
@@ -256,7 +260,7 @@ function summaryOf(call: Call, topic: string, stats: readonly Listed[]): TopicSu
   if (stats.length === 0)
     return { topic, queues: null, messages: null, storedEver: null, lastMessageAt: null, ...details };
   const last = Math.max(...stats.map(({ lastUpdateTimestamp }) => lastUpdateTimestamp ?? 0));
-  const queues = stats.reduce((sum, one) => sum + one.queues.length, 0);
+  const queues = staying.reduce((sum, { config }) => sum + config.writeQueueNums, 0);
   const storedEver = stats.flatMap((one) => one.queues).reduce((sum, { maxOffset }) => sum + maxOffset, 0);
   return {
     topic,

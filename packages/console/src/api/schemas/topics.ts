@@ -35,12 +35,14 @@ const FEATURES = responseFields(TOPIC_OPTIONS);
 export const TopicSummary = Type.Object(
   {
     topic: Type.String(),
-    queues: nullable(count('In all broker groups.')),
+    queues: nullable(count('Those that get new messages, in all broker groups.')),
     messages: nullable(count('Stored messages.')),
     storedEver: nullable(count(STORED_EVER)),
     lastMessageAt: nullable(time('When the newest message was stored.')),
     ...DETAILS,
-    features: nullable(Type.Object(FEATURES, { description: 'In its first broker group.' })),
+    features: nullable(
+      Type.Object(FEATURES, { description: 'In the first broker group that it is not leaving.' }),
+    ),
   },
   { title: 'TopicSummary' },
 );
@@ -84,6 +86,9 @@ export const Topic = answer('Topic', {
       brokerName: Type.String(),
       readQueues: count('Queues that consumers read.'),
       writeQueues: count('Queues that producers write.'),
+      movingTo: nullable(
+        text('Where the topic has moved from here. These queues only keep its old messages.'),
+      ),
       readable: Type.Boolean(),
       writable: Type.Boolean(),
       retentionMs: nullable(

@@ -82,13 +82,19 @@ interface UpdateProps {
   readonly onClose: () => void;
 }
 
-export function hasPriorities({ brokers }: Topic): boolean {
-  return brokers.some(({ priorityLevels }) => priorityLevels !== null);
+/** Without the broker groups from which it has moved, unless only those respond. */
+export function homesOf({ brokers }: Topic): Topic['brokers'] {
+  const homes = brokers.filter(({ movingTo }) => movingTo === null);
+  return homes.length > 0 ? homes : brokers;
+}
+
+export function hasPriorities(topic: Topic): boolean {
+  return homesOf(topic).some(({ priorityLevels }) => priorityLevels !== null);
 }
 
 export function QueuesDialog({ topic, onClose }: UpdateProps): VNode {
   const [{ queues }, bound] = useFields({
-    queues: String(Math.max(1, ...topic.brokers.map(({ writeQueues }) => writeQueues))),
+    queues: String(Math.max(1, ...homesOf(topic).map(({ writeQueues }) => writeQueues))),
   });
   const body: TopicUpdate = { queues: Number(queues) };
   return (
@@ -107,7 +113,7 @@ export function QueuesDialog({ topic, onClose }: UpdateProps): VNode {
 }
 
 export function LevelsDialog({ topic, onClose }: UpdateProps): VNode {
-  const [{ levels }, bound] = useFields({ levels: String(topic.brokers[0]?.priorityLevels ?? '') });
+  const [{ levels }, bound] = useFields({ levels: String(homesOf(topic)[0]?.priorityLevels ?? '') });
   const body: TopicUpdate = { priorityLevels: levels === '' ? null : Number(levels) };
   return (
     <ChangeDialog<TopicChange>
@@ -125,7 +131,7 @@ export function LevelsDialog({ topic, onClose }: UpdateProps): VNode {
 }
 
 export function PlacementDialog({ topic, onClose }: UpdateProps): VNode {
-  const isInOne = topic.brokers.some(({ oneBrokerGroup }) => oneBrokerGroup);
+  const isInOne = homesOf(topic).some(({ oneBrokerGroup }) => oneBrokerGroup);
   const [placement, setPlacement] = useState<keyof typeof PLACEMENTS>(isInOne ? 'one' : 'all');
   const [fields, bound] = useFields({ colocateWith: '' });
   const colocateWith = fields.colocateWith.trim();
@@ -156,7 +162,7 @@ export function PlacementDialog({ topic, onClose }: UpdateProps): VNode {
 }
 
 export function DeduplicationDialog({ topic, onClose }: UpdateProps): VNode {
-  const windowMs = topic.brokers[0]?.deduplicationWindowMs ?? null;
+  const windowMs = homesOf(topic)[0]?.deduplicationWindowMs ?? null;
   const [{ window }, bound] = useFields({ window: windowMs === null ? '' : String(windowMs / 1000) });
   const body: TopicUpdate = { deduplicationWindowMs: windowOf(window) };
   return (

@@ -25,6 +25,7 @@ import {
   Affected,
   DeduplicationDialog,
   hasPriorities,
+  homesOf,
   LevelsDialog,
   PlacementDialog,
   QueuesDialog,
@@ -56,7 +57,9 @@ function Figures({
   readonly topic: Topic;
   readonly readings: readonly Reading[];
 }): VNode {
-  const { messages, lastMessageAt, brokers } = topic;
+  const { messages, lastMessageAt } = topic;
+  const brokers = homesOf(topic);
+  const left = topic.brokers.filter((one) => !brokers.includes(one));
   const partial = isPartial(topic, readersOf(topic));
   /** A setting is that of each broker group, and they may differ. */
   const all = (of: (broker: Topic['brokers'][number]) => string): string =>
@@ -74,7 +77,10 @@ function Figures({
       <Figure
         label="Queues"
         value={sum(
-          brokers.reduce((total, { writeQueues }) => total + writeQueues, 0),
+          brokers.reduce(
+            (total, { writeQueues, movingTo }) => total + (movingTo === null ? writeQueues : 0),
+            0,
+          ),
           partial,
         )}
       />
@@ -104,7 +110,10 @@ function Figures({
         />
       )}
       {brokers.some(({ oneBrokerGroup }) => oneBrokerGroup) && (
-        <Figure label="Stays in" value={all(({ brokerName }) => brokerName)} />
+        <Figure label="Stays in" value={all(({ brokerName, movingTo }) => movingTo ?? brokerName)} />
+      )}
+      {left.length > 0 && (
+        <Figure label="Old queues in" value={left.map(({ brokerName }) => brokerName).join(', ')} />
       )}
       <BacklogFigures backlogs={topic.backlogs} of="topic" />
     </dl>
@@ -134,14 +143,19 @@ function Readers({ topic: { groups } }: { readonly topic: Topic }): VNode {
 }
 
 function Queues({ topic }: { readonly topic: Topic }): VNode {
+  const isOld = (name: string): boolean =>
+    topic.brokers.some(({ brokerName, movingTo }) => brokerName === name && movingTo !== null);
   return (
     <PagedTable
       label="Queues"
       size={8}
-      rows={topic.queues}
+      rows={topic.queues.toSorted((a, b) => Number(isOld(a.brokerName)) - Number(isOld(b.brokerName)))}
       keyOf={({ brokerName, queueId }) => `${brokerName} ${queueId}`}
       columns={[
-        { title: 'Queue', cell: ({ brokerName, queueId }) => `${brokerName} / ${queueId}` },
+        {
+          title: 'Queue',
+          cell: ({ brokerName, queueId }) => `${brokerName} / ${queueId}${isOld(brokerName) ? ' (old)' : ''}`,
+        },
         hasPriorities(topic) && {
           title: 'Priority',
           kind: 'number',
