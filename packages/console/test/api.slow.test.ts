@@ -257,19 +257,19 @@ test.serial('a change of members waits for a task that runs elsewhere', async (t
 
 test.serial('bad requests get problem details', async (t) => {
   const cases: readonly (readonly [string, unknown, number, RegExp])[] = [
-    ['GET /topics?limit=0', undefined, 400, /query.limit must be >= 1/],
-    ['GET /topics?limt=1', undefined, 400, /query.limt is unknown \(valid here: .*limit/],
-    ['DELETE /topics/mail?dryRun=1', undefined, 400, /query.dryRun must be boolean/],
-    ['POST /topics/mail/messages?dry=true', { body: 'x' }, 400, /query.dry is unknown/],
+    ['GET /topics?limit=0', undefined, 400, /^The parameter limit must be at least 1\.$/],
+    ['GET /topics?limt=1', undefined, 400, /parameter limt is unknown \(valid here: .*limit/],
+    ['DELETE /topics/mail?dryRun=1', undefined, 400, /parameter dryRun must be true or false/],
+    ['POST /topics/mail/messages?dry=true', { body: 'x' }, 400, /parameter dry is unknown/],
     ['GET /topics/%E0', undefined, 400, /url/],
-    ['POST /topics', { topic: 'a b' }, 400, /body.topic has the wrong form. Letters .* Example: "orders"$/],
+    ['POST /topics', { topic: 'a b' }, 400, /field topic has the wrong form. Letters .* Example: "orders"$/],
     [
       'POST /topics',
       { topic: 'a', queue: 1 },
       400,
-      /body.queue is unknown \(valid here: topic, queues, .*, colocateWith\)$/,
+      /field queue is unknown \(valid here: topic, queues, .*, colocateWith\)\.$/,
     ],
-    ['POST /topics/mail/messages', { body: { order: 7 } }, 400, /body.body must be a string. Send JSON as/],
+    ['POST /topics/mail/messages', { body: { order: 7 } }, 400, /field body must be a string. Send JSON as/],
     ['POST /groups/post/topics/mail/settle', { receipts: ['x'] }, 400, /form. The `receipt` of a received/],
     ['POST /topics', { topic: 'mail' }, 409, /exists already/],
     ['POST /topics', { topic: 'a'.repeat(70_000) }, 413, /too large/],
@@ -390,7 +390,7 @@ test.serial(
     for (const tags of ['😀'.repeat(65_000), '\u0001'.repeat(43_000)]) {
       const { status, json } = await api.ask('POST /groups/latin/topics/tagged/receive', { tags });
       t.is(status, 400);
-      t.regex(json.detail, /body.tags exceeds 65536/);
+      t.regex(json.detail, /tags exceeds 65536/);
     }
     await api.ok('DELETE /topics/tagged');
   },

@@ -16,7 +16,7 @@ test('no route takes dryRun in its body, and one without a body takes no field',
   for (const { id, body } of ROUTES) {
     t.throws(() => readBody(body, { dryRun: true }), { message: /\?dryRun=true/ }, id);
     if (body !== undefined) continue;
-    t.throws(() => readBody(body, { before: NOW }), { message: /body.before is unknown/ }, id);
+    t.throws(() => readBody(body, { before: NOW }), { message: /field before is unknown/ }, id);
     for (const nothing of [undefined, null, {}]) t.is(readBody(body, nothing), undefined);
   }
 });
@@ -26,7 +26,11 @@ test('a field that would be ignored, or read as something else, is refused', (t)
     ['settleMessages', { receipts, error: 'timeout' }, /set action to retry or dead-letter/],
     ['settleMessages', { receipts, ms: 5_000 }, /set action to retry, extend or release/],
     ['settleMessages', { receipts, action: 'dead-letter', ms: 5_000 }, /dead-letter does not take/],
-    ['discardLetters', { letters: { since: NOW / 1_000 } }, /^body.letters.since must be in milliseconds/],
+    [
+      'discardLetters',
+      { letters: { since: NOW / 1_000 } },
+      /^The field letters.since must be in milliseconds/,
+    ],
     ['discardLetters', { letters: { until: NOW * 1_000 } }, /must be in milliseconds/],
     ['discardLetters', { letters: { exact: true } }, /no reason/],
     ['discardLetters', { letters: { resent: false } }, /only resent letters/],
@@ -37,7 +41,7 @@ test('a field that would be ignored, or read as something else, is refused', (t)
     [
       'sendMessage',
       { body: 'a', keys: [2 ** 62], properties: { id: 2 ** 62 } },
-      /keys.0 must be a string.*id must be/,
+      /keys\[0] must be a string.*id must be/,
     ],
   ] as const)
     t.throws(() => bodyOf(id, body), { code: 'invalid-request', message });
@@ -48,6 +52,44 @@ test('a field that would be ignored, or read as something else, is refused', (t)
     ['sendMessage', { body: '😀' }],
   ] as const)
     t.is(bodyOf(id, body), body);
+});
+
+test('a value that does not fit is explained in a sentence that names its field', (t) => {
+  for (const [id, body, message] of [
+    ['createTopic', {}, 'The field topic is missing.'],
+    ['createTopic', [], 'The request must be an object.'],
+    ['createTopic', { topic: 'a'.repeat(128) }, 'The field topic may have at most 127 characters.'],
+    ['createTopic', { topic: 'a', queues: 1.5 }, 'The field queues must be a whole number.'],
+    ['createTopic', { topic: 'a', queues: 2_000 }, 'The field queues must be at most 1,024.'],
+    ['updateTopic', { priorityLevels: 1 }, 'The field priorityLevels must be at least 2.'],
+    ['updateTopic', { priorityLevels: 'two' }, 'The field priorityLevels must be a whole number or null.'],
+    ['sendMessage', { body: '' }, 'The field body must not be empty.'],
+    ['sendMessage', { body: 'a', keys: ['b', ''] }, 'The field keys[1] must not be empty.'],
+    ['sendMessage', { body: 'a', encoding: 'hex' }, 'The field encoding must be one of utf8, base64.'],
+    ['discardLetters', { letters: { ids: [] } }, 'The field letters.ids must not be empty.'],
+    ['discardLetters', { letters: { since: 'now' } }, 'The field letters.since must be a whole number.'],
+  ] as const)
+    t.throws(() => bodyOf(id, body), { message });
+});
+
+test('no field of any route is explained in the words of its schema', (t) => {
+  for (const { id, body } of ROUTES) {
+    for (const name of Object.keys(body?.properties ?? {})) {
+      for (const value of [-1, 0.5, 2 ** 60, '', ' ', [], [{}], { unheard: 1 }, true, null]) {
+        try {
+          readBody(body, { [name]: value });
+        } catch (error) {
+          const { message } = error as Error;
+          t.regex(message, /^The (field|request) /, id);
+          t.notRegex(
+            message,
+            /[<>]=|must (match|have|not have)|be (integer|boolean|array|\.)|is not valid/,
+            id,
+          );
+        }
+      }
+    }
+  }
 });
 
 test('every query takes its times in milliseconds, and in their order', (t) => {

@@ -2,15 +2,7 @@ import type { TObject } from 'typebox';
 import { Errors } from 'typebox/schema';
 import { input } from '../api/schemas/common.ts';
 import { Problem } from '../errors.ts';
-
-interface Described {
-  readonly type?: string;
-  readonly description?: string;
-  readonly examples?: readonly unknown[];
-  readonly properties?: Readonly<Record<string, Described>>;
-  readonly items?: Described;
-  readonly anyOf?: readonly Described[];
-}
+import { sentencesOf, unknownField, type Described, type Place } from './faults.ts';
 
 const NO_FIELDS = input({});
 const FAULTS_SHOWN_MAX = 3;
@@ -48,11 +40,14 @@ export function readBody(schema: TObject | undefined, value: unknown = {}): unkn
   if (Object.hasOwn(Object(value) as object, 'dryRun'))
     throw new Problem(
       'invalid-request',
-      'body.dryRun is unknown; for a dry run, add ?dryRun=true to the address',
+      'The field dryRun is unknown. For a dry run, add ?dryRun=true to the address.',
     );
   const body = checked('body', schema ?? NO_FIELDS, schema === undefined ? (value ?? {}) : value);
   if (!isWellFormed(body))
-    throw new Problem('invalid-request', 'body has half of a surrogate pair, which UTF-8 cannot hold');
+    throw new Problem(
+      'invalid-request',
+      'The request has half of a surrogate pair, which UTF-8 cannot hold.',
+    );
   return schema && body;
 }
 
@@ -70,7 +65,7 @@ export function readParameters(
   const fields = (schema?.properties ?? {}) as Readonly<Record<string, Described>>;
   const entries = Object.entries(texts as object).map(([name, text]: [string, unknown]) => {
     if (!Object.hasOwn(fields, name))
-      throw new Problem('invalid-request', unknownField(`${where}.${name}`, fields));
+      throw new Problem('invalid-request', unknownField(where, `/${name}`, fields));
     return [name, converted(fields[name] ?? {}, text)];
   });
   return schema && checked(where, schema, Object.fromEntries(entries));
@@ -85,45 +80,9 @@ function converted(schema: Described, text: unknown): unknown {
   return isNumber && /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
 }
 
-function checked(where: string, schema: TObject, value: unknown): unknown {
+function checked(where: Place, schema: TObject, value: unknown): unknown {
   const [isValid, errors] = Errors(schema, value);
   if (isValid) return value;
-  // A refinement is asked only if the rest fits, so other errors are those of the other forms of a union.
-  const refused = errors.filter(({ keyword }) => keyword === '~refine');
-  const faults = (refused.length > 0 ? refused : errors).flatMap((error) => {
-    const path = where + error.instancePath.replaceAll('/', '.');
-    const field = partOf(schema, error.schemaPath);
-    if (error.keyword === 'additionalProperties')
-      return error.params.additionalProperties.map((name) =>
-        unknownField(`${path}.${name}`, field.properties),
-      );
-    if (error.keyword === 'pattern') return `${path} has the wrong form${hintOf(field)}`;
-    if (error.keyword === 'type' && field.type === 'string')
-      return `${path} must be a string${hintOf(field)}`;
-    if (error.keyword === 'enum') return `${path} must be one of ${error.params.allowedValues.join(', ')}`;
-    return error.keyword === 'boolean' || error.keyword === 'anyOf' ? [] : `${path} ${error.message}`;
-  });
-  throw new Problem(
-    'invalid-request',
-    faults.slice(0, FAULTS_SHOWN_MAX).join('; ') || `${where} is not valid`,
-  );
-}
-
-/** @param pointer such as `#/properties/receipts/items` */
-function partOf(schema: TObject, pointer: string): Described {
-  let part: object = schema;
-  for (const name of pointer.split('/').slice(1)) part = Object(Reflect.get(part, name)) as object;
-  return part;
-}
-
-function unknownField(path: string, fields: object = {}): string {
-  return `${path} is unknown (valid here: ${Object.keys(fields).join(', ') || 'none'})`;
-}
-
-function hintOf({ description, examples = [] }: Described): string {
-  const hints = [
-    description ?? [],
-    examples.slice(0, 1).map((one) => `Example: ${JSON.stringify(one)}`),
-  ].flat();
-  return hints.length === 0 ? '' : `. ${hints.join(' ')}`;
+  const sentences = sentencesOf(where, schema, errors).slice(0, FAULTS_SHOWN_MAX);
+  throw new Problem('invalid-request', sentences.join(' ') || `The ${where} of the request is not valid.`);
 }

@@ -267,7 +267,7 @@ function checkedBytesOf(tags: string): number {
   const limit = `${TAG_EXPRESSION_LENGTH_MAX} characters`;
   throw new Problem(
     'invalid-request',
-    `body.tags exceeds ${limit}; an emoji or a control character counts twice`,
+    `The field tags exceeds ${limit}. An emoji or a control character counts twice.`,
   );
 }
 
