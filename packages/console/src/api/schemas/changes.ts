@@ -15,6 +15,9 @@ export const Change = Type.Object(
     action: text('What was done, such as `reset offsets`.'),
     request: text('The name of the request, or the route of the admin port.'),
     resource: nullable(text('Such as `Topic:orders` or `Group:billing`.')),
+    messageId: nullable(
+      text('Of the delayed message or the transaction that the resource names, if that is known.'),
+    ),
     user: nullable(text('Null without access control, and with the admin token.')),
     address: text('Of the program that asked the node. For a change in the console, that of the console.'),
     nodeId: text('The node that made it, or `name server` and an address.'),

@@ -16,7 +16,16 @@ import { differencesOf, summaryOf } from './summary.ts';
 
 const TONES = { done: 'good', accepted: 'info', rejected: 'critical', unknown: 'warning' } as const;
 
-function Resource({ resource }: Change): VNode {
+/** The audit log names them by their log address. */
+const MESSAGES: Readonly<Record<string, string>> = {
+  Timer: 'a delayed message',
+  Transaction: 'a transaction',
+};
+
+function Resource({ resource, messageId }: Change): VNode {
+  const message = MESSAGES[/^(Timer|Transaction):/.exec(resource ?? '')?.[1] ?? ''];
+  if (message !== undefined)
+    return messageId === null ? <>{message}</> : <a href={href(['messages', messageId])}>{message}</a>;
   const [, kind, name = ''] = /^(Topic|Group|Node|Broker):(.+)$/.exec(resource ?? '') ?? [];
   if (kind === 'Node' || kind === 'Broker') return <a href={href(['cluster'])}>{name.split('/')[0]}</a>;
   if (kind === 'Topic') return <TopicLink topic={name} />;

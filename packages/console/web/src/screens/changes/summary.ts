@@ -15,12 +15,17 @@ const WORDS: ReadonlyMap<string, Words> = new Map<string, Words>([
     (enabled, former) => (enabled !== true ? 'paused' : former === undefined ? null : 'resumed'),
   ],
   ['resentLetters', (count) => countOf(Number(count), 'letter')],
+  ['messages', (count, former) => `${countOf(Number(former) - Number(count), 'message')} removed`],
+  ['preferredLeader', (node) => (typeof node === 'string' ? `prefers ${node} as master` : null)],
   ['state', (state) => String(state)],
 ]);
+/** Positions in the log, which no other screen shows. */
+const ADDRESSES: ReadonlySet<string> = new Set(['purgedBefore', 'logStartAddress']);
 
 /** Each field with its values before and after, as far as the thing existed. */
 export function differencesOf({ before, after }: Change): (readonly [name: string, values: string])[] {
-  return Object.keys({ ...before, ...after }).map((name) => {
+  const names = Object.keys({ ...before, ...after }).filter((name) => !ADDRESSES.has(name));
+  return names.map((name) => {
     const values = [before, after].flatMap((state) =>
       state === null ? [] : [JSON.stringify(state[name] ?? null)],
     );
