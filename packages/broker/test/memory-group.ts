@@ -142,6 +142,7 @@ export class MemoryGroup implements GroupPort, ProposalScript {
     clock: { monotonic: () => 0 },
   });
   readonly keys: KeyReader = {
+    scan: (_lookup, done): void => done(null),
     findByKey: (lookup: KeyLookup, done: (found: KeyLookupResult | null) => void): void => {
       this.lookups.push(lookup);
       done(this.lookupResult);

@@ -125,6 +125,36 @@ test.serial('a user can do what its policies allow, and nothing else', async (t)
   t.is(await shop.outcome('GET /topics'), 'sign-in-required');
 });
 
+test.serial(
+  'a search by key shows only what the user may read, and does not tell whether there is more',
+  async (t) => {
+    const [root, shop] = [nobody.as(ROOT), nobody.as(SHOP)];
+    await root.ok('POST /topics/orders/messages', { body: 'order', keys: ['shared', 'own'] });
+    for (const more of [{}, { delayMs: 3_600_000 }])
+      await root.ok('POST /topics/salaries/messages', {
+        body: 'salary',
+        keys: ['shared', 'hidden'],
+        ...more,
+      });
+    t.like(await root.ok('GET /timeline?key=shared'), { items: { length: 3 }, missing: { length: 0 } });
+    for (const path of ['timeline?key=', 'message-search?text=']) {
+      const answerTo = async (key: string): Promise<string> =>
+        (await shop.ask(`GET /${path}${key}`)).text.replaceAll(
+          new RegExp(`(text|key)":"${key}"|timeline ${key}`, 'g'),
+          '',
+        );
+      t.like(await shop.ok(`GET /${path}shared`), { items: { length: 1 }, missing: { length: 1 } });
+      t.notRegex(await answerTo('shared'), /salar|other-team/);
+      t.is(await answerTo('hidden'), await answerTo('absent'));
+    }
+    t.like(await shop.ok('GET /timeline?key=own'), {
+      items: [{ topic: 'orders', groups: [{ group: 'shop' }] }],
+    });
+    t.is(await shop.outcome('GET /timeline?key=shared&topic=salaries'), 'forbidden');
+    t.is(await shop.outcome('GET /timeline?key=shared&cursor=nonsense'), 'invalid-request');
+  },
+);
+
 test.serial('figures that were read for a user are withheld once it loses the permission', async (t) => {
   const viewer = nobody.as(VIEWER);
   t.is(await viewer.outcome('POST /nodes/n1/pause'), 'forbidden');

@@ -357,17 +357,25 @@ test.serial('an idle connection is kept for more than a minute', async (t) => {
   t.deepEqual([response.headers.get('keep-alive'), await response.text()], ['timeout=72', 'ok\n']);
 });
 
-test.serial('a search without a topic says how many it has left out, and can go on', async (t) => {
-  const names = Array.from({ length: 256 }, (_, at) => `a-${at}`);
-  for (let at = 0; at < names.length; at += 64)
-    await Promise.all(names.slice(at, at + 64).map((topic) => api.ok('POST /topics', { topic, queues: 1 })));
-  await api.ok('POST /topics/mail/messages', { body: 'x', keys: ['far'] });
-  const { items, unsearchedTopics, next } = await api.ok<Api.FoundMessages>('GET /message-search?text=far');
-  t.true(items.length === 0 && unsearchedTopics > 0);
-  t.like(await api.ok(`GET /message-search?text=far&after=${next}`), {
-    ...{ items: [{ topic: 'mail' }], unsearchedTopics: 0, next: null },
-  });
-});
+test.serial(
+  'a search covers all topics for a key; for an id it says how many it has left out, and can go on',
+  async (t) => {
+    const names = Array.from({ length: 256 }, (_, at) => `a-${at}`);
+    for (let at = 0; at < names.length; at += 64)
+      await Promise.all(
+        names.slice(at, at + 64).map((topic) => api.ok('POST /topics', { topic, queues: 1 })),
+      );
+    const { msgId } = await send('mail', { keys: ['far'] });
+    t.like(await api.ok('GET /message-search?text=far'), { items: [{ msgId }], unsearchedTopics: 0 });
+    const { items, unsearchedTopics, next } = await api.ok<Api.FoundMessages>(
+      `GET /message-search?text=${msgId}`,
+    );
+    t.true(items.length === 0 && unsearchedTopics > 0);
+    t.like(await api.ok(`GET /message-search?text=${msgId}&after=${next}`), {
+      ...{ items: [{ topic: 'mail' }], unsearchedTopics: 0, next: null },
+    });
+  },
+);
 
 test.serial('no response has a masked value, and copies and corrected letters keep it', async (t) => {
   const masking = await TestConsole.start(cluster, { mask: ['card'] });
@@ -396,6 +404,7 @@ test.serial('no response has a masked value, and copies and corrected letters ke
       'messages?topic=cards',
       'messages?topic=cards&key=m',
       'message-search?text=m&topic=cards',
+      'timeline?key=m',
     ],
     ...['message-scan?topic=cards&bodies=true', `log-entries/${receipt.entry?.index}`, 'timers'],
     ...['dead-letters/tills', 'dead-letters/tills/export', 'topics/cards/fields?paths=card'],

@@ -23,9 +23,9 @@ export {
   type StoreMetrics,
 } from './disk/store-metrics.ts';
 export { requireKnownFormats } from './file-formats.ts';
-export type { KeyEntry } from './key-index/key-chain.ts';
+export { KEY_LABELS, type KeyEntry } from './key-index/key-chain.ts';
 export { readKeyFileSize } from './key-index/key-file-size.ts';
-export { hashKeyOfTopic, hashTopic } from './key-index/key-hash.ts';
+export { hashKeyOfAllTopics, hashKeyOfTopic, hashTopic } from './key-index/key-hash.ts';
 export { keyIndexDefaults, type KeyIndexConfig } from './key-index/key-index-config.ts';
 export { KeyIndex, type KeyIndexPosition } from './key-index/key-index.ts';
 export type { KeyQuery, KeySearch } from './key-index/key-search.ts';

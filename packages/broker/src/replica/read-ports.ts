@@ -146,7 +146,40 @@ export interface KeyLookupResult {
   readonly lastPhysicalOffset: number;
 }
 
+/** A search in all topics, for a word in KEYS, a sharding key or a deduplication key. It also finds messages that wait. */
+export interface KeyScanLookup {
+  readonly key: string;
+  /** The key is the id of an input, and the outputs of its steps are wanted. Default: false. */
+  readonly isInput?: boolean;
+  /** Only messages that are in this topic, or wait for it. Default: all. */
+  readonly topic?: string;
+  /** Spares the reading of most messages that `accepts` would refuse; see `labelOfTopic`. Default: all. */
+  readonly hasTopicLabel?: ((label: number) => boolean) | undefined;
+  /** Only delayed and half messages, whether or not they still wait. Default: false. */
+  readonly waitingOnly?: boolean;
+  /** The `next` of an earlier result. Default: the search begins at the end of the log. */
+  readonly before?: number | undefined;
+  /** Range of store times, ms, both included. Default: no limit. */
+  readonly begin?: number | undefined;
+  readonly end?: number | undefined;
+  readonly accepts: (record: Buffer) => boolean;
+  readonly countMax: number;
+  /** The last message may exceed the limit. */
+  readonly bytesMax: number;
+}
+
+export interface KeyScanResult {
+  /** The last in the log first. The address is that of the copy if the message was relocated. */
+  readonly hits: readonly { readonly address: number; readonly record: Buffer }[];
+  /** The `before` with which to continue, even if there are no hits; null if the search has ended. */
+  readonly next: number | null;
+  /** Why messages may be missing: the index lacks the end of the log or its start, or a message could not be read. */
+  readonly gap: 'building' | 'trimmed' | 'unreadable' | null;
+}
+
 export interface KeyReader {
+  /** Calls `done` once, with null if there is no index or too many searches wait. One call does a limited amount of work. */
+  scan(lookup: KeyScanLookup, done: (found: KeyScanResult | null) => void): void;
   /**
    * Calls `done` once. The result is null if there is no index. If the index has not covered all applied entries yet,
    * `done` is called some event-loop iterations later, otherwise before this method returns.

@@ -1,11 +1,6 @@
 import { CommandError, messageJson, UsageError } from '@ledgermq/admin';
-import {
-  FOUND_MAX,
-  Gaps,
-  type Administration,
-  type MessageFilter,
-  type StoredMessage,
-} from '@ledgermq/client/internal';
+import { Gaps, type Administration, type MessageFilter, type StoredMessage } from '@ledgermq/client/internal';
+import { DLQ_TOPIC_PREFIX, RETRY_TOPIC_PREFIX, SystemTopic } from '@ledgermq/protocol';
 import { limitOption, topicOption } from '../options/common-options.ts';
 import { exactTagsOption, tagFilterOf, tagOption, type TagOptions } from '../options/tags.ts';
 import { momentOption, requiredName } from '../options/values.ts';
@@ -15,6 +10,7 @@ import { printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';
 import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';
 import { addExplain } from './explain.ts';
+import { gapText } from './timeline.ts';
 
 interface ListOptions extends ClusterOptions, TagOptions {
   readonly since?: number;
@@ -28,9 +24,17 @@ interface MessageRow {
   readonly storeTimestamp: number;
   readonly tags: string;
   readonly keys: string;
+  readonly place: string;
   readonly body: string;
 }
 
+interface Listing {
+  readonly found: AsyncIterable<StoredMessage> | Iterable<StoredMessage>;
+  /** What to say if it is empty. */
+  readonly none: string;
+}
+
+const NONE = 'no such message is stored';
 /** Longer bodies are truncated in tables; `show` and `--json` print them completely. */
 const BODY_CHARACTERS = 200;
 
@@ -39,6 +43,7 @@ const COLUMNS: readonly Column<MessageRow>[] = [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'TAG', cell: ({ tags }) => tags, long: true, optional: true },
   { title: 'KEYS', cell: ({ keys }) => keys, long: true, optional: true },
+  { title: 'WHERE', cell: ({ place }) => place, optional: true },
   { title: 'BODY', cell: ({ body }) => body, long: true },
 ];
 
@@ -52,7 +57,7 @@ export function addMessages(program: ClusterCommand): void {
     .requires('topic')
     .option(
       '-k, --key <key>',
-      `only messages with this key; at most the newest ${FOUND_MAX} of each broker group, whatever --limit says`,
+      'only messages with this key, sharding key or deduplication key, also delayed ones, open transactions and dead letters',
     )
     .addOption(tagOption())
     .addOption(exactTagsOption())
@@ -76,12 +81,14 @@ async function list(admin: Administration, topic: string, options: ListOptions):
   const { key } = options;
   const filter = tagFilterOf(admin, options);
   if (key !== undefined && filter !== undefined) throw new UsageError('give either --key or --tag');
+  if (key === '') throw new UsageError('the key is empty');
   await admin.topics.require(topic);
-  const found =
-    key === undefined ? stored(admin, topic, filter, options) : withKey(admin, topic, key, options);
+  const { found, none }: Listing =
+    key === undefined
+      ? { found: stored(admin, topic, filter, options), none: NONE }
+      : await withKey(admin, topic, key, options);
   if (options.json) for await (const message of found) await printMessageJson(messageJson(message));
-  else
-    await printResults(rowsOf(found), { columns: COLUMNS, json: false, none: 'no such message is stored' });
+  else await printResults(rowsOf(found, topic), { columns: COLUMNS, json: false, none });
 }
 
 async function* stored(
@@ -106,28 +113,43 @@ async function* stored(
 }
 
 /** The newest messages with a key, oldest first. */
-async function* withKey(
-  { messages }: Administration,
+async function withKey(
+  { cluster, keys }: Administration,
   topic: string,
   key: string,
   { since, until, limit }: ListOptions,
-): AsyncGenerator<StoredMessage> {
-  const found = await messages.findByKey({ topic, key, uniqueKey: false, begin: since, end: until });
-  if (
-    [...Map.groupBy(found, ({ brokerName }) => brokerName).values()].some(({ length }) => length >= FOUND_MAX)
-  ) {
-    warn(`a broker group has more than ${FOUND_MAX} messages with this key; --until finds older ones`);
-  }
-  yield* found.sort((a, b) => a.storeTimestamp - b.storeTimestamp).slice(-limit);
+): Promise<Listing> {
+  const gaps = new Gaps(cluster);
+  const query = { topic, key, from: since, to: until === undefined ? undefined : until + 1, limit };
+  const { items, next, unsearched } = await keys.inTopic({ ...query, itemOf: (message) => message }, gaps);
+  if (items.length === 0 && gaps.list.length > 0)
+    throw new CommandError(`no such message was found, but ${gaps.list.map(gapText).join('; ')}`);
+  for (const gap of [...gaps.list, ...unsearched]) warn(gapText(gap));
+  if (next !== null)
+    warn(`there may be older ones; --limit prints more than ${limit}, and --until earlier ones`);
+  const isWhole = unsearched.length === 0 && next === null;
+  return {
+    found: items.toReversed(),
+    none: isWhole ? NONE : 'no such message is in the part that was searched',
+  };
 }
 
 /** Only the start of each body stays in memory while the table is measured. */
-async function* rowsOf(messages: AsyncIterable<StoredMessage>): AsyncGenerator<MessageRow> {
+async function* rowsOf(messages: Listing['found'], topic: string): AsyncGenerator<MessageRow> {
   for await (const message of messages) {
     const { msgId: id, storeTimestamp, tags, keys } = message;
     const body = bodyText(message, BODY_CHARACTERS);
-    yield { id, storeTimestamp, tags: tags ?? '', keys: keys.join(' '), body };
+    const place = message.topic === topic ? '' : placeOf(message.topic);
+    yield { id, storeTimestamp, tags: tags ?? '', keys: keys.join(' '), place, body };
   }
+}
+
+/** Where a message is that is not in its topic. */
+function placeOf(storedIn: string): string {
+  if (storedIn.startsWith(DLQ_TOPIC_PREFIX))
+    return `dead letter of ${storedIn.slice(DLQ_TOPIC_PREFIX.length)}`;
+  if (storedIn.startsWith(RETRY_TOPIC_PREFIX)) return `retry of ${storedIn.slice(RETRY_TOPIC_PREFIX.length)}`;
+  return storedIn === SystemTopic.TIMER || storedIn === SystemTopic.SCHEDULE ? 'delayed' : 'open transaction';
 }
 
 async function show(

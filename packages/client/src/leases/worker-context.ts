@@ -10,6 +10,7 @@ import {
   type ValueInit,
 } from '../producer/outgoing-message.ts';
 import { messageOf } from '../producer/typed-message.ts';
+import { withInput } from './input-link.ts';
 import type { Lease } from './lease.ts';
 
 /** The context that the handler of a `Worker` gets with its message. */
@@ -42,7 +43,7 @@ export interface WorkerContext extends ConsumeContext {
  * The message is acknowledged when the handler returns or its promise resolves. It is retried if the handler
  * throws or returns `{ retryAfter }`, `'RECONSUME_LATER'` or `'SUSPEND_CURRENT_QUEUE_A_MOMENT'`. It becomes a
  * dead letter at once if the handler throws an `UnrecoverableError`. Returning an `Error`, a generator or a list
- * of promises is a failed attempt too.
+ * of promises is a failed attempt too. Returning `{ throttleFor }` pauses the group, and costs no retry.
  */
 export type WorkerHandler<T = Buffer> = (message: MessageExt<T>, context: WorkerContext) => unknown;
 
@@ -83,7 +84,7 @@ export class StepContext extends CallContext implements WorkerContext {
   #add(message: MessageInit, options: object): void {
     if (this.#hasEnded) throw badMessage('emit was called after its handler had ended');
     if ((message.messageQueue ?? null) !== null) throw badMessage('an output cannot have a messageQueue');
-    const encoded = this.#encode(message, options);
+    const encoded = withInput(this.#encode(message, options), this.#lease.message.msgId);
     const outputs = [...(this.#lease.outputs ?? []), encoded];
     if (
       outputs.length > STEP_OUTPUTS_MAX ||

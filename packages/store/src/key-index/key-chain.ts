@@ -5,10 +5,16 @@ import { WORD_RANGE } from '../disk/int53.ts';
 /** Entries per read. Entries of a frequent key are often close to each other. */
 const WINDOW_ENTRIES = 128;
 
+/** An address has 53 bits, which leaves 11 of its 64 for the label. */
+export const LABEL_SHIFT = 21;
+export const KEY_LABELS: number = 2 ** (32 - LABEL_SHIFT);
+
 /** An entry of the key index. */
 export interface KeyEntry {
   readonly hash: number;
   readonly address: number;
+  /** Below KEY_LABELS. A query can pass over entries by it, without reading their messages. */
+  readonly label: number;
   /** Seconds since the base time of the file. */
   readonly seconds: number;
   /** Number of the previous entry in the same slot, counted from 1; 0 for none. */
@@ -16,9 +22,11 @@ export interface KeyEntry {
 }
 
 export function keyEntryAt(words: Uint32Array, at: number): KeyEntry {
-  const address = (words[at + 2] as number) * WORD_RANGE + (words[at + 1] as number);
+  const high = words[at + 2] as number;
+  const address = (high & (2 ** LABEL_SHIFT - 1)) * WORD_RANGE + (words[at + 1] as number);
   const seconds = (words[at + 3] as number) | 0;
-  return { hash: words[at] as number, address, seconds, previous: words[at + 4] as number };
+  const label = high >>> LABEL_SHIFT;
+  return { hash: words[at] as number, address, label, seconds, previous: words[at + 4] as number };
 }
 
 /** Reads the entries of one file in descending order, through a small buffer. */
@@ -51,7 +59,7 @@ export class KeyChain {
 
   #entry(words: Uint32Array, place: number, number: number): KeyEntry {
     const entry = keyEntryAt(words, place * KEY_ENTRY_WORDS);
-    if (entry.previous > number || !Number.isSafeInteger(entry.address)) {
+    if (entry.previous > number) {
       throw this.#file.corrupt(`has an invalid entry ${number}`, number * KEY_ENTRY_BYTES);
     }
     return entry;

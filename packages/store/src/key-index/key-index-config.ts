@@ -8,11 +8,13 @@ export interface KeyIndexConfig {
   readonly filesMax: number;
   /** Maximum number of keys with a matching hash that one query examines. */
   readonly queryStepsMax: number;
+  /** Recorded in a new index; see `KeyIndex.scheme`. */
+  readonly scheme?: number;
 }
 
 export const keyIndexDefaults: KeyIndexConfig = Object.freeze({
   slotsPerFile: 524_288,
   entriesPerFile: 1_048_576,
-  filesMax: 512,
+  filesMax: 1_024,
   queryStepsMax: 65_536,
 });

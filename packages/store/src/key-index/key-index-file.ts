@@ -56,8 +56,8 @@ export interface KeyFileSize {
  * A file of the key index, little-endian:
  *
  *   0 u32 magic   4 u32 version   8 u32 slots   12 u32 entriesMax   16 u64 base time, ms   24 u32 crc32 of bytes 0..23
- *   64 entries of 20 bytes, in log order: u32 key hash, u64 log address, i32 seconds since the base time,
- *      u32 number of the previous entry in the same slot, counted from 1, 0 for none
+ *   64 entries of 20 bytes, in log order: u32 key hash, u53 log address, u11 label,
+ *      i32 seconds since the base time, u32 number of the previous entry in the same slot, counted from 1, 0 for none
  *   after entriesMax entries: the slots, u32 each: number of the newest entry, counted from 1
  *   then the footer: u64 entries, u64 checksum, u64 minTimestamp, u64 maxTimestamp, u64 lastAddress,
  *      u32 crc32 of the slots, u32 zero, u32 crc32 of these 48 bytes

@@ -36,6 +36,8 @@ export interface KeyIndexPosition {
  * hashes may collide. A corrupt file can only hide messages, not invent them.
  */
 export class KeyIndex {
+  /** The owner's number for which keys it adds, and how it hashes them, as it was when the index began. */
+  readonly scheme: number;
   readonly #config: KeyIndexConfig;
   readonly #files: KeyIndexFiles;
   readonly #slots: SlotFile;
@@ -57,6 +59,7 @@ export class KeyIndex {
     this.#files = new KeyIndexFiles(disk, directory, config);
     this.#slots = slots;
     const mark = decodeKeyMark(slots.payload);
+    this.scheme = mark.scheme;
     this.#completeTo = { index: mark.index, hash: mark.hash };
     this.#markedIndex = mark.index;
     if (mark.newest > 0) this.#restore(mark);
@@ -90,7 +93,7 @@ export class KeyIndex {
     const names = disk.list(directory).filter((name) => name !== quarantineFolder);
     const aside = new Quarantine(disk, directory, { kind: 'key-index', metrics });
     if (before === 'doubtful') for (const name of names) aside.takeFile(name, 'damaged');
-    const mark = { index, hash, newest: 0, oldest: 0, range: emptyKeyRange };
+    const mark = { index, hash, newest: 0, oldest: 0, range: emptyKeyRange, scheme: config.scheme ?? 0 };
     const slots = SlotFile.create(disk, join(directory, KEY_MARK_FILE), KEY_MARK_MAGIC, encodeKeyMark(mark));
     return new KeyIndex(disk, directory, config, slots);
   }
@@ -115,17 +118,23 @@ export class KeyIndex {
     return { timestamp: this.#lastTimestamp, address: this.#lastAddress };
   }
 
+  /** Whether files may have been deleted because there were too many. */
+  get isTrimmed(): boolean {
+    const { full } = this.#files;
+    return full.length + 1 >= this.#config.filesMax && full[0]?.number !== 1;
+  }
+
   get entryCount(): number {
     const full = this.#files.full.reduce((sum, { range }) => sum + range.entries, 0);
     return full + (this.#newest?.range.entries ?? 0);
   }
 
   /** Adds a key of the message at a log address. Addresses must not decrease. Disk errors are final. */
-  add(hash: number, address: number, storeTimestamp: number): void {
+  add(hash: number, address: number, storeTimestamp: number, label: number = 0): void {
     this.#requireUsable();
     try {
       const file = this.#newest ?? this.#beginFile(storeTimestamp);
-      file.add(hash, address, storeTimestamp);
+      file.add(hash, address, storeTimestamp, label);
       this.#sinceMark += 1;
       this.#lastTimestamp = storeTimestamp;
       this.#lastAddress = address;
@@ -158,7 +167,7 @@ export class KeyIndex {
       found: [],
       place: null,
       stepsInTurn: 0,
-      stepsLeft: this.#config.queryStepsMax,
+      stepsLeft: query.stepsMax ?? this.#config.queryStepsMax,
       lastAddress: -1,
     };
   }
@@ -171,9 +180,11 @@ export class KeyIndex {
     const newest = this.#newest === null ? [] : [this.#newest];
     // Entries added since the interruption are newer than the position of the search.
     const from = search.place?.file ?? Infinity;
-    for (const file of [...this.#files.full, ...newest].reverse()) {
+    const files = [...this.#files.full, ...newest].reverse();
+    for (const [at, file] of files.entries()) {
       const { number, range } = file;
       if (number > from || !overlaps(range, query)) continue;
+      if ((files[at + 1]?.range.lastAddress ?? -1) >= (query.before ?? Infinity)) continue;
       if (found.length >= query.countMax || search.stepsLeft <= 0) break;
       if (range.lastAddress < query.startAddress) break;
       // The file of that position may have been deleted.
@@ -305,9 +316,10 @@ export class KeyIndex {
     const { full } = this.#files;
     const newest = this.#newest ?? full.at(-1);
     const { index, hash } = this.#completeTo;
-    if (newest === undefined) return { index, hash, newest: 0, oldest: 0, range: emptyKeyRange };
+    const { scheme } = this;
+    if (newest === undefined) return { index, hash, newest: 0, oldest: 0, range: emptyKeyRange, scheme };
     const oldest = full[0]?.number ?? newest.number;
-    return { index, hash, newest: newest.number, oldest, range: newest.range };
+    return { index, hash, newest: newest.number, oldest, range: newest.range, scheme };
   }
 
   #searchFull({ number }: FullKeyFile, search: KeySearch): void {

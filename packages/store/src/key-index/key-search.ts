@@ -19,6 +19,12 @@ export interface KeyQuery {
   readonly countMax: number;
   /** Messages below this log address have been deleted. */
   readonly startAddress: number;
+  /** Messages from this log address on are passed over, at no cost in steps. Default: none. */
+  readonly before?: number | undefined;
+  /** Selects entries by their label. Default: all. */
+  readonly hasLabel?: ((label: number) => boolean) | undefined;
+  /** Default: `queryStepsMax`. */
+  readonly stepsMax?: number;
 }
 
 /** A query in progress, from the newest file to the oldest. */
@@ -36,11 +42,14 @@ export interface KeySearch {
   stepsLeft: number;
   /** The last candidate: a message may have several keys with the same hash. */
   lastAddress: number;
+  /** The address of the entry at which the steps were used up. Absent until then. */
+  stoppedAt?: number;
 }
 
 /** Follows the chain of a slot, starting at its newest entry (counted from 1), and collects accepted entries. */
 export function searchKeyFile(file: KeyIndexFile, newest: number, chain: KeyChain, search: KeySearch): void {
   const { query, accept, found } = search;
+  const { before = Infinity } = query;
   const first = search.place?.entry ?? newest;
   search.place = null;
   for (let number = first; number > 0 && search.stepsLeft > 0 && found.length < query.countMax;) {
@@ -49,12 +58,14 @@ export function searchKeyFile(file: KeyIndexFile, newest: number, chain: KeyChai
       return;
     }
     search.stepsInTurn -= chain.holds(number - 1) ? 1 : READ_STEPS;
-    search.stepsLeft -= 1;
-    const { hash, address, seconds, previous } = chain.at(number - 1);
+    const { hash, address, label, seconds, previous } = chain.at(number - 1);
     if (address < query.startAddress) return;
     number = previous;
+    if (address >= before) continue;
+    search.stepsLeft -= 1;
+    if (search.stepsLeft === 0) search.stoppedAt = address;
     if (hash !== query.hash || address === search.lastAddress) continue;
-    if (!mayLieWithin(file.baseTime, seconds, query)) continue;
+    if (!mayLieWithin(file.baseTime, seconds, query) || query.hasLabel?.(label) === false) continue;
     search.lastAddress = address;
     if (accept(address)) found.push(address);
   }

@@ -1,4 +1,4 @@
-import { KeyChain } from './key-chain.ts';
+import { KeyChain, LABEL_SHIFT } from './key-chain.ts';
 import { readKeyEntries } from './key-file-verify.ts';
 import { KEY_ENTRY_BYTES, KEY_ENTRY_WORDS, emptyKeyRange } from './key-index-file.ts';
 import type { KeyFileRange, KeyIndexFile } from './key-index-file.ts';
@@ -68,12 +68,12 @@ export class NewestKeyFile {
     return this.#entries >= this.#file.size.entriesMax;
   }
 
-  add(hash: number, address: number, storeTimestamp: number): void {
+  add(hash: number, address: number, storeTimestamp: number, label: number): void {
     const words = this.#pending;
     const at = (this.#entries - this.#written) * KEY_ENTRY_WORDS;
     words[at] = hash;
     words[at + 1] = address;
-    words[at + 2] = address / WORD_RANGE;
+    words[at + 2] = (address / WORD_RANGE) | (label << LABEL_SHIFT);
     words[at + 3] = secondsAfter(this.#file.baseTime, storeTimestamp);
     const first = this.#entries === 0;
     this.#entries += 1;

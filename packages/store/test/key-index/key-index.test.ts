@@ -3,7 +3,7 @@ import test from 'ava';
 import * as fc from 'fast-check';
 import type { DiskFile, OpenMode } from '../../src/disk/disk.ts';
 import { StoreError } from '../../src/disk/errors.ts';
-import { hashKeyOfTopic, hashTopic } from '../../src/key-index/key-hash.ts';
+import { hashKeyOfAllTopics, hashKeyOfTopic, hashTopic } from '../../src/key-index/key-hash.ts';
 import type { KeyIndexConfig } from '../../src/key-index/key-index-config.ts';
 import { KeyIndex } from '../../src/key-index/key-index.ts';
 import type { KeyQuery } from '../../src/key-index/key-search.ts';
@@ -47,9 +47,22 @@ test('the hash distinguishes topic and key', (t) => {
 });
 
 test('consecutive keys share few slots', (t) => {
-  const slots = new Set(Array.from({ length: 4096 }, (_, i) => hashOf('T', `order-${i}`) % 4096));
+  const keys = Array.from({ length: 4096 }, (_, i) => `order-${i}`);
+  // Each kind of hash has half of the slots.
+  const ofTopic = new Set(keys.map((key) => hashOf('T', key) % 8192));
+  const ofAll = new Set(keys.map((key) => hashKeyOfAllTopics(0, Buffer.from(key), 0, key.length) % 8192));
   // A random distribution leaves 1/e of the slots empty.
-  t.true(slots.size > 2_400, String(slots.size));
+  for (const { size } of [ofTopic, ofAll]) t.true(size > 2_400, String(size));
+  t.true(ofTopic.isDisjointFrom(ofAll));
+});
+
+test('a label leaves the address whole, and a query can select by it', (t) => {
+  const index = begin(new MemoryDisk());
+  const addresses = [1, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER];
+  for (const [at, address] of addresses.entries()) index.add(5, address, 1_000, 2_047 - at);
+  t.deepEqual(index.query({ ...ALL, hash: 5 }, yes), addresses.toReversed());
+  t.deepEqual(index.query({ ...ALL, hash: 5, hasLabel: (label) => label === 2_046 }, yes), [2 ** 32 + 1]);
+  t.deepEqual(index.query({ ...ALL, hash: 5, before: 2 ** 32 + 1 }, yes), [1]);
 });
 
 interface Added {

@@ -6,7 +6,7 @@ import {
   type KeyIndexConfig,
   type SegmentLog,
 } from '@ledgermq/store';
-import { visitKeys } from '../../replica/read/entry-keys.ts';
+import { KEY_SCHEME, visitKeys } from '../../replica/read/entry-keys.ts';
 import type { Findings } from './findings.ts';
 
 type ReadableLog = Pick<
@@ -42,7 +42,8 @@ export async function checkKeyIndex(check: KeyIndexCheck): Promise<void> {
     }
     for (const { file, fault } of index.verify())
       if (fault !== null) findings.damage('key-index', `${file}: ${fault}`);
-    if (!findings.isDamaged('key-index')) compareKeys(check, index);
+    // The index of another release has other keys, and the next start rebuilds it.
+    if (!findings.isDamaged('key-index') && index.scheme === KEY_SCHEME) compareKeys(check, index);
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'INDEX_CORRUPT') throw error;
     findings.damage('key-index', error.message);
@@ -56,11 +57,11 @@ export async function buildKeyIndex(check: Omit<KeyIndexCheck, 'findings'>, upTo
   const { disk, directory, log, settings, onProgress } = check;
   const before = log.firstIndex() - 1;
   const start = { index: before, hash: log.positionAt(before)?.hash ?? 0 };
-  const index = KeyIndex.begin(disk, directory, settings, start, 'doubtful');
+  const index = KeyIndex.begin(disk, directory, { ...settings, scheme: KEY_SCHEME }, start, 'doubtful');
   try {
     forEntries(log, upTo, onProgress, (entry) => {
-      visitKeys(entry, (hash, address, storeTimestamp) => {
-        index.add(hash, address, storeTimestamp);
+      visitKeys(entry, (hash, address, storeTimestamp, label) => {
+        index.add(hash, address, storeTimestamp, label);
       });
       index.complete({ index: entry.index, hash: entry.hash });
     });
@@ -77,10 +78,10 @@ function compareKeys({ log, findings, onProgress }: KeyIndexCheck, index: KeyInd
   const from = next.done === true ? 0 : next.value.address;
   let fault: string | null = null;
   forEntries(log, index.completeTo.index, onProgress, (entry) => {
-    visitKeys(entry, (hash, address) => {
+    visitKeys(entry, (hash, address, _time, label) => {
       if (fault !== null || address < from) return;
       if (next.done === true) fault = `has no entry for a key of the message at ${address}`;
-      else if (next.value.address !== address || next.value.hash !== hash)
+      else if (next.value.address !== address || next.value.hash !== hash || next.value.label !== label)
         fault = `differs from the log at ${address}`;
       else next = held.next();
     });

@@ -1,5 +1,7 @@
 import { Buffer } from 'node:buffer';
 import {
+  decodeFindMessagesHeader,
+  encodeFindProgress,
   readOffset,
   readOptionalText,
   readText,
@@ -9,11 +11,17 @@ import {
 } from '@ledgermq/protocol';
 import { perform, type Operation } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
+import { findMessages, type MessagesFound } from '../../service/journey/find-messages.ts';
 import { journeyOf, type JourneyFound } from '../../service/journey/journey.ts';
 import { answering, type Reply } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 
-type Name = 'LEDGERMQ_GET_JOURNEY' | 'LEDGERMQ_LIST_TIMERS' | 'LEDGERMQ_END_TIMER' | 'LEDGERMQ_LIST_CHANGES';
+type Name =
+  | 'LEDGERMQ_FIND_MESSAGES'
+  | 'LEDGERMQ_GET_JOURNEY'
+  | 'LEDGERMQ_LIST_TIMERS'
+  | 'LEDGERMQ_END_TIMER'
+  | 'LEDGERMQ_LIST_CHANGES';
 
 interface Listed {
   readonly type: 'listed';
@@ -24,10 +32,26 @@ interface Listed {
 export function inspectionProcessors({
   service,
   group,
+  config,
   changes,
   clusterView,
 }: ProcessorParts): Processors<Name> {
   return {
+    LEDGERMQ_FIND_MESSAGES({ extFields }, context) {
+      const { admission } = context;
+      const restricted = admission?.isRestricted === true && !config.accessAuditOnly;
+      const mayRead = restricted ? (topic: string) => admission.mayRead(topic) : null;
+      const settle = answering<MessagesFound>(context, ({ hits, next, gap }) => ({
+        extFields: encodeFindProgress({
+          addresses: hits.map(({ address }) => address),
+          next,
+          gap,
+          restricted,
+        }),
+        body: Buffer.concat(hits.map(({ record }) => record)),
+      }));
+      perform(findMessages(service, decodeFindMessagesHeader(extFields), mayRead), settle);
+    },
     LEDGERMQ_GET_JOURNEY({ extFields }, context) {
       const copyId = readOptionalText(extFields, 'copyId');
       const consumerGroup = readOptionalText(extFields, 'consumerGroup');

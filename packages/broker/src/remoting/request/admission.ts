@@ -83,6 +83,16 @@ export class Admission implements ClientAccess {
     return this.#rules.guard.judge(code, needs, this.#sender, demands, this.host);
   }
 
+  /** Whether the policies of its user decide what the request may see. */
+  get isRestricted(): boolean {
+    return this.user?.type !== 'Super' && this.#rules.guard.authorizes(this.request.code);
+  }
+
+  /** For a request that searches all topics. */
+  mayRead(topic: string): boolean {
+    return this.judge(topicDemands(Action.Sub | Action.Get, topic, this.#rules.scope)) === null;
+  }
+
   mayPublish(topic: string): boolean {
     const { guard, scope } = this.#rules;
     const { code, needs } = SEND;

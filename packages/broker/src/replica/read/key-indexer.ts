@@ -13,7 +13,7 @@ import {
   type StoreMetrics,
 } from '@ledgermq/store';
 import { EntryFeed, type FedLog } from '../storage/entry-feed.ts';
-import { countRecords, visitKeys } from './entry-keys.ts';
+import { countRecords, KEY_SCHEME, visitKeys } from './entry-keys.ts';
 
 export interface KeyIndexerConfig {
   /** Whether messages can be found by key (RocketMQ: `messageIndexEnable`). */
@@ -70,7 +70,7 @@ interface Waiter {
   readonly upTo: LogIndex;
   /** The rest of its `queryCatchUpBytes`. */
   bytesLeft: number;
-  readonly ready: () => void;
+  readonly ready: (isCurrent: boolean) => void;
 }
 
 /**
@@ -110,7 +110,10 @@ export class KeyIndexer {
   start(): void {
     if (!this.#config.enabled) return;
     this.#guard(() => {
-      this.#index = this.#open();
+      const opened = this.#open();
+      this.#index = opened;
+      // The files of an index that was replaced.
+      if (opened.entryCount === 0) this.#run(opened, () => opened.tidy());
     });
     this.advance();
   }
@@ -144,6 +147,16 @@ export class KeyIndexer {
     return this.#index?.completeTo.index ?? null;
   }
 
+  /** Another value means that the index has begun again. */
+  get identity(): unknown {
+    return this.#index;
+  }
+
+  /** See `KeyIndex.isTrimmed`. */
+  get isTrimmed(): boolean {
+    return this.#index?.isTrimmed ?? false;
+  }
+
   /** See `KeyIndex.last`. */
   get last(): { readonly timestamp: number; readonly address: number } {
     return this.#index?.last ?? { timestamp: 0, address: 0 };
@@ -153,10 +166,10 @@ export class KeyIndexer {
    * Calls `ready` once, when everything applied before this call has been indexed or no more can be indexed for it.
    * Waiting queries share the work of each event-loop iteration.
    */
-  catchUp(ready: () => void): void {
+  catchUp(ready: (isCurrent: boolean) => void): void {
     const upTo = this.#ports.appliedIndex();
     if (this.#reaches(upTo)) {
-      ready();
+      ready(true);
       return;
     }
     this.#waiters.push({ upTo, bytesLeft: this.#config.queryCatchUpBytes, ready });
@@ -183,7 +196,7 @@ export class KeyIndexer {
     for (const timer of [this.#timer, this.#checkpointTimer, this.#retryTimer]) {
       if (timer !== null) clock.clearTimer(timer);
     }
-    for (const { ready } of this.#waiters.splice(0)) ready();
+    for (const { ready } of this.#waiters.splice(0)) ready(false);
     await this.#work;
     // If this fails, the next start only has to index more of the log.
     await this.#index?.checkpoint((index) => this.#ports.log.syncedUpTo(index)).catch(() => undefined);
@@ -217,7 +230,7 @@ export class KeyIndexer {
     }
     this.#waiters = left;
     if (this.#waiters.length > 0 && !this.#feed.isFetching) this.#catchUpSoon();
-    for (const { ready } of done) ready();
+    for (const { ready, upTo } of done) ready(this.#reaches(upTo));
   }
 
   #open(): KeyIndex {
@@ -231,9 +244,12 @@ export class KeyIndexer {
       const index = KeyIndex.open(disk, directory, files);
       if (index !== null) {
         const { completeTo } = index;
-        if (log.positionAt(completeTo.index)?.hash === completeTo.hash) return index;
-        reason = `it is complete up to entry ${completeTo.index}, which is not in the log`;
-        if (completeTo.index < log.firstIndex() - 1) before = 'gone';
+        const isOutdated = index.scheme !== KEY_SCHEME;
+        if (!isOutdated && log.positionAt(completeTo.index)?.hash === completeTo.hash) return index;
+        reason = isOutdated
+          ? 'another release has written it'
+          : `it is complete up to entry ${completeTo.index}, which is not in the log`;
+        if (isOutdated || completeTo.index < log.firstIndex() - 1) before = 'gone';
         this.#work = this.#work.then(() => index.close());
       }
     } catch (error) {
@@ -249,7 +265,8 @@ export class KeyIndexer {
 
   #begin(before: 'doubtful' | 'gone'): KeyIndex {
     const { disk, directory, metrics } = this.#ports;
-    return KeyIndex.begin(disk, directory, this.#config.files, this.#startOfLog(), before, metrics);
+    const files = { ...this.#config.files, scheme: KEY_SCHEME };
+    return KeyIndex.begin(disk, directory, files, this.#startOfLog(), before, metrics);
   }
 
   #startOfLog(): KeyIndexPosition {
@@ -389,8 +406,8 @@ export class KeyIndexer {
 }
 
 function addEntry(index: KeyIndex, entry: Entry): void {
-  visitKeys(entry, (hash, address, storeTimestamp) => {
-    index.add(hash, address, storeTimestamp);
+  visitKeys(entry, (hash, address, storeTimestamp, label) => {
+    index.add(hash, address, storeTimestamp, label);
   });
   index.complete({ index: entry.index, hash: entry.hash });
 }

@@ -3,8 +3,9 @@ import { locateRecord, recordPhysicalOffset, recordStoreTimestamp } from '@ledge
 import { hashKeyOfTopic, hashTopic, type KeySearch } from '@ledgermq/store';
 import type { KeyLookup, KeyLookupResult, KeyReader, QueueReader, RecordReader } from '../group-port.ts';
 import type { KeyIndexer } from './key-indexer.ts';
+import { KeyScan, type ScanPorts } from './key-scan.ts';
 import { RecordKeys } from './record-keys.ts';
-import { FETCHES_MAX } from '../read-ports.ts';
+import { FETCHES_MAX, type KeyScanLookup, type KeyScanResult } from '../read-ports.ts';
 
 /** Limit of concurrent searches. Each one may hold the messages found so far in memory. */
 const SEARCHES_MAX = 4;
@@ -23,18 +24,43 @@ const CANDIDATES_MAX = 1_024;
 const UNSTORED_MAX = 16_384;
 
 type Done = (found: KeyLookupResult | null) => void;
+type Indexer = ScanPorts['indexer'] & Pick<KeyIndexer, 'last'>;
+
+/** Runs a few searches at a time. */
+class SearchQueue {
+  #searching = 0;
+  readonly #waiting: (() => void)[] = [];
+
+  run<Found>(
+    search: (end: (found: Found | null) => void) => void,
+    done: (found: Found | null) => void,
+  ): void {
+    const begin = (): void => {
+      this.#searching += 1;
+      search((found) => {
+        this.#searching -= 1;
+        this.#waiting.shift()?.();
+        done(found);
+      });
+    };
+    if (this.#searching < SEARCHES_MAX) begin();
+    else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(begin);
+    else done(null);
+  }
+}
 
 /** Finds messages by key. The key index returns candidates, which are verified by reading their records. */
 export class IndexedKeyReader implements KeyReader {
-  readonly #indexer: Pick<KeyIndexer, 'beginSearch' | 'search' | 'last' | 'catchUp'>;
+  readonly #indexer: Indexer;
   readonly #records: Pick<RecordReader, 'readRecord'> & Pick<QueueReader, 'fetch'>;
   readonly #clock: TurnClock;
   readonly #keys: RecordKeys = new RecordKeys();
-  #searching = 0;
-  #waiting: (() => void)[] = [];
+  readonly #searches: SearchQueue = new SearchQueue();
+  /** Apart from the others, so that the scans of a frequent key do not delay them. */
+  readonly #scans: SearchQueue = new SearchQueue();
 
   constructor(
-    indexer: Pick<KeyIndexer, 'beginSearch' | 'search' | 'last' | 'catchUp'>,
+    indexer: Indexer,
     records: Pick<RecordReader, 'readRecord'> & Pick<QueueReader, 'fetch'>,
     clock: TurnClock,
   ) {
@@ -44,19 +70,12 @@ export class IndexedKeyReader implements KeyReader {
   }
 
   findByKey(lookup: KeyLookup, done: Done): void {
-    const search = (): void => {
-      this.#searching += 1;
-      this.#indexer.catchUp(() => {
-        this.#look(new Search(lookup), (found) => {
-          this.#searching -= 1;
-          this.#waiting.shift()?.();
-          done(found);
-        });
-      });
-    };
-    if (this.#searching < SEARCHES_MAX) search();
-    else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(search);
-    else done(null);
+    this.#searches.run((end: Done) => this.#indexer.catchUp(() => this.#look(new Search(lookup), end)), done);
+  }
+
+  scan(lookup: KeyScanLookup, done: (found: KeyScanResult | null) => void): void {
+    const ports = { indexer: this.#indexer, records: this.#records, clock: this.#clock };
+    this.#scans.run((end) => new KeyScan(ports, lookup, end).start(), done);
   }
 
   /**

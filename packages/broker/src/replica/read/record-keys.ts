@@ -1,20 +1,31 @@
+import { JobProperty, MessageProperty, STEP_INPUT } from '@ledgermq/protocol';
+
 const PAIR_END = 0x02;
 const SPACE = 0x20;
 const UNIQ_KEY: Buffer = Buffer.from('UNIQ_KEY\u0001');
 const KEYS: Buffer = Buffer.from('KEYS\u0001');
+const SHARDING_KEY: Buffer = Buffer.from(`${MessageProperty.SHARDING_KEY}\u0001`);
+const DEDUPLICATION_KEY: Buffer = Buffer.from(`${JobProperty.DEDUPLICATION_KEY}\u0001`);
+const INPUT: Buffer = Buffer.from(`${STEP_INPUT}\u0001`);
 /** Further keys of a message are not indexed. */
 export const KEYS_PER_MESSAGE_MAX = 1_024;
 
 /**
- * Locates the keys in a record's properties: first its UNIQ_KEY, then the words in KEYS. One object is reused for all
- * records. See `RecordProperties` for the format.
+ * Locates the keys in a record's properties: first its UNIQ_KEY, then the words in KEYS, and last its sharding key and
+ * its deduplication key. One object is reused for all records. See `RecordProperties` for the format.
  */
 export class RecordKeys {
-  /** Number of keys in the last scanned record. The first is the UNIQ_KEY if `hasUniqKey` is set. */
+  /** Number of RocketMQ's keys in the last scanned record. The first is the UNIQ_KEY if `hasUniqKey` is set. */
   count = 0;
+  /** The same with the sharding key and the deduplication key, unless they equal an earlier key. */
+  countWithOthers = 0;
   hasUniqKey = false;
-  readonly #places = new Int32Array(KEYS_PER_MESSAGE_MAX);
-  readonly #lengths = new Int32Array(KEYS_PER_MESSAGE_MAX);
+  /** Where the id of the input is, if a step has emitted the record. */
+  inputAt = 0;
+  /** 0 if there is none. */
+  inputBytes = 0;
+  readonly #places = new Int32Array(KEYS_PER_MESSAGE_MAX + 2);
+  readonly #lengths = new Int32Array(KEYS_PER_MESSAGE_MAX + 2);
 
   /** Offset of a key in the scanned buffer. */
   at(number: number): number {
@@ -30,6 +41,11 @@ export class RecordKeys {
     this.hasUniqKey = false;
     let keysAt = 0;
     let keysEnd = 0;
+    let shardingAt = 0;
+    let shardingEnd = 0;
+    let deduplicationAt = 0;
+    let deduplicationEnd = 0;
+    this.inputBytes = 0;
     const end = at + bytes;
     let start = at;
     while (start < end) {
@@ -44,6 +60,15 @@ export class RecordKeys {
       } else if (first === 0x4b && hasName(buffer, start, stop, KEYS)) {
         keysAt = start + KEYS.length;
         keysEnd = stop;
+      } else if (first === 0x5f && hasName(buffer, start, stop, SHARDING_KEY)) {
+        shardingAt = start + SHARDING_KEY.length;
+        shardingEnd = stop;
+      } else if (first === 0x44 && hasName(buffer, start, stop, DEDUPLICATION_KEY)) {
+        deduplicationAt = start + DEDUPLICATION_KEY.length;
+        deduplicationEnd = stop;
+      } else if (first === 0x4c && hasName(buffer, start, stop, INPUT)) {
+        this.inputAt = start + INPUT.length;
+        this.inputBytes = stop - this.inputAt;
       }
       start = stop + 1;
     }
@@ -53,21 +78,37 @@ export class RecordKeys {
       if (stop > word) this.#add(word, stop);
       word = stop + 1;
     }
+    this.countWithOthers = this.count;
+    if (shardingEnd > 0) this.#addOther(buffer, shardingAt, shardingEnd - shardingAt);
+    if (deduplicationEnd > 0) this.#addOther(buffer, deduplicationAt, deduplicationEnd - deduplicationAt);
   }
 
   /** Whether the last scanned record, which is in `buffer`, has this key. `uniqKeyOnly` ignores the words in KEYS. */
   includes(buffer: Buffer, key: Buffer, uniqKeyOnly: boolean): boolean {
-    const end = uniqKeyOnly ? Number(this.hasUniqKey) : this.count;
-    for (let number = 0; number < end; number += 1) {
+    return this.#has(buffer, 0, uniqKeyOnly ? Number(this.hasUniqKey) : this.count, key, 0, key.length);
+  }
+
+  /** Whether it has this key as a word in KEYS, as its sharding key or as its deduplication key. */
+  includesOwn(buffer: Buffer, key: Buffer): boolean {
+    return this.#has(buffer, Number(this.hasUniqKey), this.countWithOthers, key, 0, key.length);
+  }
+
+  #has(buffer: Buffer, from: number, to: number, key: Buffer, keyAt: number, bytes: number): boolean {
+    for (let number = from; number < to; number += 1) {
+      if (this.bytes(number) !== bytes) continue;
       const at = this.at(number);
-      if (
-        this.bytes(number) === key.length &&
-        buffer.compare(key, 0, key.length, at, at + key.length) === 0
-      ) {
-        return true;
-      }
+      let same = 0;
+      while (same < bytes && buffer[at + same] === key[keyAt + same]) same += 1;
+      if (same === bytes) return true;
     }
     return false;
+  }
+
+  #addOther(buffer: Buffer, at: number, bytes: number): void {
+    if (this.#has(buffer, Number(this.hasUniqKey), this.countWithOthers, buffer, at, bytes)) return;
+    this.#places[this.countWithOthers] = at;
+    this.#lengths[this.countWithOthers] = bytes;
+    this.countWithOthers += 1;
   }
 
   #add(at: number, end: number): void {

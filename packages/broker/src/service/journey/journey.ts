@@ -2,6 +2,7 @@ import {
   DeadLetterFailure,
   DeadLetterResend,
   MessageProperty,
+  REPLAY_PROPERTY,
   SysFlag,
   type CopyPlace,
   type CopyWait,
@@ -15,6 +16,7 @@ import type { Caller } from '../common/caller.ts';
 import type { Operation } from '../common/operation.ts';
 import type { Refusal } from '../common/refusal.ts';
 import { firstAddressOf } from '../common/traced-record.ts';
+import type { LeaseService } from '../leases/lease-service.ts';
 import { limitsInForce } from '../leases/limits/limits-in-force.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { isDeletedLetter } from '../topics/deleted-letters.ts';
@@ -24,6 +26,7 @@ import { queueReading, type ReadingParts } from './queue-reading.ts';
 
 export interface JourneyParts extends ReadingParts {
   readonly records: ColdRecords;
+  readonly leases: ReadingParts['leases'] & Pick<LeaseService, 'errors' | 'throttles'>;
 }
 
 export interface JourneyFound {
@@ -111,18 +114,24 @@ function* described(
       originId: BEFORE_TOPIC.has(place) ? null : (properties.get(MessageProperty.ORIGIN_MESSAGE_ID) ?? null),
       resent:
         place !== 'dead-letter' && message.reconsumeTimes === 0 && properties.has(DeadLetterResend.LETTER_ID),
+      ...(properties.has(DeadLetterResend.CORRECTED) && { corrected: true }),
+      ...(place === 'retry' &&
+        message.reconsumeTimes === 0 &&
+        properties.has(REPLAY_PROPERTY) && { replayed: true }),
       failure:
         place === 'dead-letter' ? { reason, error: properties.get(DeadLetterFailure.ERROR) ?? null } : null,
       ...(isPurged(parts.context.replica.tables, message) ? PURGED : { removed: removalOf(parts, copy) }),
       wait: waits.get(copy) ?? null,
+      lastError: group !== undefined && isRead(copy) ? lastErrorOf(parts, group, copy) : undefined,
       reading: group !== undefined && isRead(copy) ? queueReading(parts, group, copy) : null,
     };
   });
 }
 
-function* waitOf(
+/** Null unless the copy is a delayed or half message. */
+export function* waitOf(
   { context, timers }: JourneyParts,
-  { place, message }: FoundCopy,
+  { place, message }: Pick<FoundCopy, 'place' | 'message'>,
 ): Operation<CopyWait | null> {
   if (place === 'delayed' || place === 'delayed-retry') {
     if (timers.wasRecalled(message)) return { state: 'cancelled' };
@@ -146,6 +155,15 @@ function* waitOf(
     producerGroup: fate.transaction.producerGroup,
     checks: fate.transaction.checks,
   };
+}
+
+function lastErrorOf(
+  { context, leases }: JourneyParts,
+  group: string,
+  { message }: FoundCopy,
+): string | undefined {
+  const queue = context.replica.tables.leases.of(group, message.topic, message.queueId);
+  return queue && leases.errors.of(queue, message.queueOffset);
 }
 
 function removalOf(
@@ -172,5 +190,6 @@ function groupOf(
     members: members?.clients.size ?? 0,
     subscribed: members?.subscriptions.has(topic) === true || leases.isActive(consumerGroup, topic),
     limits: limitsInForce(context.replica, consumerGroup, topic) ?? undefined,
+    throttledMs: leases.throttles.stateOf(consumerGroup, topic)?.leftMs || undefined,
   };
 }

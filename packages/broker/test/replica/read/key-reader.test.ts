@@ -59,7 +59,9 @@ function fixture(
   let most = 0;
   const indexer = {
     last: { timestamp: 5, address: stored.length - 1 },
-    catchUp: (ready: () => void): void => ready(),
+    identity: null,
+    isTrimmed: false,
+    catchUp: (ready: (isCurrent: boolean) => void): void => ready(true),
     beginSearch: (query: Omit<KeySearch['query'], 'startAddress'>): KeySearch => ({
       query: { ...query, startAddress: 0 },
       accept: () => false,

@@ -23,6 +23,7 @@ export function decide(gathered: MessageFacts): Explanation {
   return {
     group: facts.group,
     ...{ ...NOTHING, expression: null, blockedBy: null, ...verdict },
+    ...(last?.corrected === true && { answer: `${verdict.answer} This is about its corrected body.` }),
     doubts: [...(verdict.doubts ?? []), ...ambiguity],
     copyId: last?.id ?? null,
     journey: copies.map(stepOf),

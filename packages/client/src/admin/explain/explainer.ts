@@ -65,7 +65,7 @@ export class Explainer {
   }
 
   /** The groups that consume the topic, or have offsets in it. */
-  async groupsOf({ topic }: LocatedMessage, gaps: Gaps): Promise<string[]> {
+  async groupsOf({ topic }: Pick<LocatedMessage, 'topic'>, gaps: Gaps): Promise<string[]> {
     const groups = await gaps.fromBrokers((brokerName) => this.#topics.consumers(topic, [brokerName]));
     return [...new Set(groups.flat())].filter((group) => !isSystemGroup(group)).sort();
   }
@@ -102,7 +102,12 @@ export class Explainer {
   }
 
   async explain(located: LocatedMessage, group: string, gaps: Gaps): Promise<Explanation> {
-    const journeys = await this.#journeys(located, { consumerGroup: group }, gaps);
+    return decide(await this.facts(located, group, gaps));
+  }
+
+  /** @param group null for the facts that all groups share */
+  async facts(located: LocatedMessage, group: string | null, gaps: Gaps): Promise<MessageFacts> {
+    const journeys = await this.#journeys(located, group === null ? {} : { consumerGroup: group }, gaps);
     const aheadIds = new Map<string, string>();
     for (const { id, reading, broker } of copiesOf(journeys)) {
       const ahead = reading?.ahead ?? null;
@@ -110,7 +115,7 @@ export class Explainer {
       if (message !== null) aheadIds.set(id, message.offsetMsgId);
     }
     const { id, idPlace, topic } = located;
-    return decide({ id, idPlace, topic, group, journeys, aheadIds, missing: gaps.list });
+    return { id, idPlace, topic, group: group ?? '', journeys, aheadIds, missing: gaps.list };
   }
 
   #journeys(

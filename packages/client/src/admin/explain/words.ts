@@ -31,6 +31,7 @@ export function stepOf(copy: Copy): JourneyStep {
 
 function stepText(copy: Copy): string {
   const { place, failures, resent, queueOffset } = copy;
+  const again = copy.corrected === true ? 'corrected and resent to' : 'resent to';
   switch (place) {
     case 'half':
       return 'stored as a half message';
@@ -39,11 +40,12 @@ function stepText(copy: Copy): string {
     case 'delayed':
       return 'stored to wait for its time';
     case 'topic':
-      return `${resent ? 'resent to' : 'stored in'} ${queueText(copy)} at offset ${queueOffset}`;
+      return `${resent ? again : 'stored in'} ${queueText(copy)} at offset ${queueOffset}`;
     case 'delayed-retry':
       return `attempt ${failures} failed`;
     case 'retry':
-      return resent ? 'resent to the group' : `ready for attempt ${failures + 1}`;
+      if (resent) return `${again} the group`;
+      return copy.replayed === true ? 'replayed to the group' : `ready for attempt ${failures + 1}`;
     case 'dead-letter':
       return `became a dead letter (${failureText(copy)})`;
   }

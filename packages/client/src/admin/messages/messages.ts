@@ -35,7 +35,7 @@ export interface KeyQuery {
   readonly end?: number | undefined;
 }
 
-export interface KeySearch<Item> extends Pick<KeyQuery, 'key' | 'uniqueKey'> {
+export interface KeySearch<Item> extends Omit<KeyQuery, 'topic'> {
   readonly topics: readonly string[];
   /** What is kept of a message, which may have megabytes. */
   readonly itemOf: (message: StoredMessage) => Item | Promise<Item>;
@@ -72,7 +72,7 @@ export class Messages {
     }
   }
 
-  /** The newest messages with a key, by broker, and oldest first for each. */
+  /** RocketMQ's query: the newest messages of a topic with an id or a word of `keys`, by broker, and oldest first for each. */
   findByKey(query: KeyQuery, brokers?: Brokers): Promise<StoredMessage[]> {
     const { begin: beginTimestamp = 0, end: endTimestamp = Number.MAX_SAFE_INTEGER } = query;
     const header = encodeQueryMessageHeader({ ...query, maxNum: FOUND_MAX, beginTimestamp, endTimestamp });
@@ -84,19 +84,22 @@ export class Messages {
 
   /** As `findByKey`, in several topics and in the broker groups that respond. */
   async search<Item>(
-    { key, uniqueKey, topics, itemOf, onDenied }: KeySearch<Item>,
+    { topics, itemOf, onDenied, ...query }: KeySearch<Item>,
     gaps: Gaps,
+    brokers?: readonly string[],
   ): Promise<Item[]> {
-    const found = await gaps.fromBrokers((name) =>
-      mapConcurrently(topics, TOPICS_AT_ONCE, async (topic) => {
-        try {
-          return await Array.fromAsync(await this.findByKey({ topic, key, uniqueKey }, [name]), itemOf);
-        } catch (error) {
-          if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;
-          onDenied(error);
-          return [];
-        }
-      }),
+    const found = await gaps.fromBrokers(
+      (name) =>
+        mapConcurrently(topics, TOPICS_AT_ONCE, async (topic) => {
+          try {
+            return await Array.fromAsync(await this.findByKey({ ...query, topic }, [name]), itemOf);
+          } catch (error) {
+            if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;
+            onDenied(error);
+            return [];
+          }
+        }),
+      brokers,
     );
     return found.flat().flatMap((items): Item[] => items);
   }

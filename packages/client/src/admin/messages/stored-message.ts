@@ -8,7 +8,9 @@ import {
   isRetryTopic,
   joinHostPort,
   MessageProperty,
+  REPLAY_PROPERTY,
   RETRY_TOPIC_PREFIX,
+  STEP_INPUT,
   SysFlag,
   SystemTopic,
   type MessageRecord,
@@ -18,7 +20,10 @@ import { keepDecompressed, type Content } from '../../message/large-bodies.ts';
 const PROTOCOL_PROPERTIES: ReadonlySet<string> = new Set<string>([
   ...Object.values(MessageProperty),
   DeadLetterResend.LETTER_ID,
+  DeadLetterResend.CORRECTED,
   ...Object.values(DeadLetterFailure),
+  REPLAY_PROPERTY,
+  STEP_INPUT,
 ]);
 
 const WAITING_TOPICS: ReadonlySet<string> = new Set([

@@ -2,18 +2,19 @@ import { isJobProperty } from '@ledgermq/admin';
 import type { Explanation } from '@ledgermq/client';
 import {
   AccessDeniedException,
-  FOUND_MAX,
   isOwnProperty,
   ledgermq,
   operand,
   mapConcurrently,
+  type StoredMessage,
 } from '@ledgermq/client/internal';
 import type { Static } from 'typebox';
 import { MASKED_PROPERTY } from '../../display/mask.ts';
 import { Problem } from '../../errors.ts';
 import { WHOLE } from '../messages/body.ts';
+import { withVisibleKey } from '../messages/key-view.ts';
 import { shownJobFields } from '../messages/masking.ts';
-import { LIMIT, newestPage, pageAfter, rangesOf, timeCursorOf, type Page } from '../messages/newest-page.ts';
+import { LIMIT, newestPage, rangesOf, timeCursorOf, type Page } from '../messages/newest-page.ts';
 import { searchMessages } from '../messages/search.ts';
 import { flagsOf, momentOf, summaryOf } from '../messages/summary.ts';
 import { requireTags } from '../messages/tags.ts';
@@ -134,46 +135,37 @@ export const messageRoutes: readonly Route[] = [
   }),
 ];
 
-/** No command searches several topics, or the keys of messages that wait. */
 function searchCommand(
   { text, topic }: Static<typeof SearchQuery>,
   items: readonly MessageSummary[],
-): string | null {
+): string {
   const [first, second] = items;
   if (first !== undefined && second === undefined) return ledgermq('messages', 'show', first.id);
   const only = topic ?? first?.topic;
-  if (only === undefined || items.some(({ storedIn }) => storedIn !== only)) return null;
+  if (only === undefined || items.some((item) => item.topic !== only))
+    return ledgermq('timeline', operand(text));
   return ledgermq('messages', 'list', operand(only), '--key', text);
 }
 
 async function listed(call: Call, query: Static<typeof MessagesQuery>): Promise<Page<MessageSummary>> {
-  const { caller, gaps } = call;
+  const { caller, gaps, display } = call;
   const { topic, key, tag, since, limit = LIMIT } = query;
-  const cursor = timeCursorOf(query.cursor);
-  const until = cursor.time === undefined ? query.until : cursor.time + 1;
-  if (key === undefined) {
-    const filter = tag === undefined ? undefined : ({ type: 'TAG', expression: tag } as const);
-    const ranges = await rangesOf(call, topic, since, until);
-    if (ranges.length === 0) throw gaps.notFound(`topic ${topic}`);
-    return newestPage(call, ranges, { cursor, limit, filter }, (message) => summaryOf(message, call.display));
+  const itemOf = (message: StoredMessage): Promise<MessageSummary> => summaryOf(message, display);
+  if (key !== undefined) {
+    const search = { topic, key, from: since, to: query.until, limit, cursor: query.cursor, itemOf };
+    const accepts = withVisibleKey(key, display);
+    const { items, next, unsearched } = await caller.admin.keys.inTopic({ ...search, accepts }, gaps);
+    gaps.add(...unsearched);
+    return { items, next };
   }
-  const lookup = {
+  const cursor = timeCursorOf(query.cursor);
+  const filter = tag === undefined ? undefined : ({ type: 'TAG', expression: tag } as const);
+  const ranges = await rangesOf(
+    call,
     topic,
-    key,
-    uniqueKey: false,
-    begin: since,
-    end: until === undefined ? undefined : until - 1,
-  };
-  const found = await gaps.fromBrokers((name) => caller.admin.messages.findByKey(lookup, [name]));
-  const items = await Array.fromAsync(
-    found.flatMap((own) => own.toReversed()),
-    (message) => summaryOf(message, call.display),
+    since,
+    cursor.time === undefined ? query.until : cursor.time + 1,
   );
-  // Beyond this number a broker may have left out newer messages than another has returned.
-  const size = Math.max(1, Math.min(limit, FOUND_MAX - 1 - cursor.shown));
-  return pageAfter(
-    items.sort((a, b) => b.storedAt - a.storedAt),
-    cursor,
-    size,
-  );
+  if (ranges.length === 0) throw gaps.notFound(`topic ${topic}`);
+  return newestPage(call, ranges, { cursor, limit, filter }, itemOf);
 }

@@ -35,13 +35,17 @@ export const exactTags = Type.Optional(
   ),
 );
 
+const TIME_CURSOR = /^[0-9]{1,15}(\.[0-9]{1,15})?$/;
+
 /** The query fields of a list that is too long to count, or that changes while it is read. */
 export const CURSOR = {
   limit: PAGING.limit,
   cursor: Type.Optional(
-    Type.String({ description: '`next` of the page before.', pattern: '^[0-9]{1,15}(\\.[0-9]{1,15})?$' }),
+    Type.String({ description: '`next` of the page before.', pattern: TIME_CURSOR.source }),
   ),
 };
+export const keyCursor = (description: string) =>
+  Type.Optional(Type.String({ description, pattern: '^[\\w.-]+$', maxLength: 8_192 }));
 export const next = nullable(text('The `cursor` of the next page; null on the last one.'));
 
 export const Body = Type.Object(
@@ -90,14 +94,20 @@ export type MessageSummary = Static<typeof MessageSummary>;
 export const MessagesQuery = withRule(
   input({
     topic: TopicName,
-    key: optionalText('Only those with this key.'),
+    key: optionalText(
+      'Only those with this key, sharding key or deduplication key, also delayed ones, open transactions and dead letters.',
+    ),
     tag: optionalText('Only these tags, such as `paid || sent`. Not with `key`.'),
     exactTags,
     since: optionalTime('Only those that were stored from then on.'),
     until: optionalTime('Only those that were stored before then.'),
     ...CURSOR,
+    cursor: keyCursor('`next` of the page before.'),
   }),
-  spanFault,
+  (query) =>
+    query.key === undefined && query.cursor !== undefined && !TIME_CURSOR.test(query.cursor)
+      ? 'has a cursor of another list'
+      : spanFault(query),
 );
 
 export const Messages = answer('Messages', {
@@ -107,14 +117,22 @@ export const Messages = answer('Messages', {
 export type Messages = Static<typeof Messages>;
 
 export const SearchQuery = input({
-  text: Type.String({ description: 'An id or a key.', minLength: 1, maxLength: 1_024 }),
+  text: Type.String({
+    description: 'An id, key, sharding key or deduplication key.',
+    minLength: 1,
+    maxLength: 1_024,
+  }),
   topic: Type.Optional(TopicName),
   after: Type.Optional(TopicName),
+  cursor: keyCursor('`older` of the page before.'),
 });
 
 export const FoundMessages = answer('FoundMessages', {
-  items: Type.Array(MessageSummary, { description: 'The newest 50, the newest first.' }),
-  unsearchedTopics: count('Without `topic`, one request searches 256 topics, in the order of their names.'),
+  items: Type.Array(MessageSummary, { description: 'At most 50, the newest first.' }),
+  older: nullable(text('As `cursor`, finds older messages with the key. Null if there are none.')),
+  unsearchedTopics: count(
+    'Without `topic`, one request searches all topics for a key, and 256 for the id of a producer, in the order of their names.',
+  ),
   next: nullable(text('As `after`, searches the next topics. Null if none is left.')),
 });
 export type FoundMessages = Static<typeof FoundMessages>;

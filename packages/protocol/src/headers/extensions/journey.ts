@@ -63,8 +63,14 @@ export interface MessageCopy {
   readonly originId: string | null;
   /** Whether it is a dead letter that was sent again. */
   readonly resent: boolean;
+  /** Present if its body is that of a correction. */
+  readonly corrected?: boolean;
+  /** Present if a replay has stored it. */
+  readonly replayed?: boolean;
   /** Of a dead letter. */
   readonly failure: { readonly reason: string; readonly error: string | null } | null;
+  /** What a handler last said about a leased copy that waits for a retry, if this master has heard it. */
+  readonly lastError?: string | undefined;
   /** Why readers no longer get it; null if they do. */
   readonly removed: 'expired' | 'deleted' | null;
   /** Present if a purge of its topic has removed it, which counts as `deleted`. */
@@ -91,6 +97,8 @@ export interface JourneyGroup {
   readonly subscribed: boolean;
   /** Absent if the group has none in the topic. */
   readonly limits?: LimitsInForce | undefined;
+  /** The rest of the pause that a handler has asked for in the topic, ms; absent if there is none. */
+  readonly throttledMs?: number | undefined;
 }
 
 /** The limits of a consumer group in one topic, at one broker group. */
@@ -216,8 +224,9 @@ const copy = object({
   ...{ place: oneOf(...COPY_PLACES), id: text, address: natural, queueId: natural, queueOffset: natural },
   ...{ storedAt: natural, failures: natural, originId: orNull(text), resent: flag },
   failure: orNull(object({ reason: text, error: orNull(text) })),
+  lastError: optional(text),
   removed: oneOf('expired', 'deleted', null),
-  purged: optional(flag),
+  ...{ purged: optional(flag), corrected: optional(flag), replayed: optional(flag) },
   wait: orNull(
     either(
       object({ state: oneOf('due'), dueAt: natural, lateMs: optional(natural) }),
@@ -246,6 +255,7 @@ export const decodeJourney: (body: Buffer) => Journey = jsonDecoder('the journey
       members: natural,
       subscribed: flag,
       limits: shape.optional(limits),
+      throttledMs: shape.optional(natural),
     }),
   ),
 });
