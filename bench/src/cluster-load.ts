@@ -12,6 +12,8 @@ export interface SendLoad {
   readonly durationMs: number;
   /** True: sends to one queue within an event-loop iteration share a frame. False: one message per frame. */
   readonly batch: boolean;
+  /** Whether each message has a sharding key of its own. Default: false. */
+  readonly sharded?: boolean;
   readonly window?: LoadWindow;
   readonly security?: Pick<ClientOptions, 'credentials' | 'tls'>;
 }
@@ -30,11 +32,13 @@ export async function runSendLoad(load: SendLoad): Promise<LoadResult> {
   let failed = 0;
   let measuring = false;
   let ended = false;
+  let keys = 0;
+  const { topic, sharded = false } = load;
   const sender = async (): Promise<void> => {
     while (!ended) {
       const sentAt = performance.now();
       try {
-        await producer.send({ topic: load.topic, body });
+        await producer.send(sharded ? { topic, body, shardingKey: `order-${keys++}` } : { topic, body });
         if (!measuring || ended) continue;
         acknowledged++;
         latencies.add(performance.now() - sentAt);

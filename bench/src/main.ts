@@ -17,6 +17,7 @@ import { COLD_CASES } from './cold/cases.ts';
 import { benchCold } from './cold/cold-bench.ts';
 import { compareWithRevision, judgeComparison, printComparison } from './compare/comparison.ts';
 import { benchConsole } from './console-bench.ts';
+import { benchTimeline } from './timeline-bench.ts';
 import { benchCost } from './cost-bench.ts';
 import { DEFAULT_GROUPS, measureKills, startDefaultCluster } from './default-cluster.ts';
 import { FLEET_CASES } from './fleet/cases.ts';
@@ -57,6 +58,7 @@ interface Arguments {
   readonly diskGibibytes: number;
   readonly busyRate: number;
   readonly keptMessages: number;
+  readonly timelineMessages: number;
   readonly fleetCases?: readonly string[];
   readonly clients: number;
   readonly brokerGroups: number;
@@ -83,6 +85,8 @@ const PARTS = {
   fleet:
     'thousands of clients, groups and topics, also through a failover; needs Linux, and takes half an hour',
   keys: 'order by key: a worker against a consumer that pulls, and a million messages behind one key',
+  timeline:
+    'the timeline of a key among ten million messages; runs only with --only, and needs 3 GiB of disk',
   leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
   worker: 'rate and latency of a worker with three broker groups, relative to one',
   jobs: 'steps against a send and an acknowledgement; turns and memory with many schedules and keys',
@@ -151,6 +155,7 @@ const args = new Command('bench')
       .choices(Object.keys(FLEET_CASES))
       .implies({ only: 'fleet' }),
   )
+  .option('--timeline-messages <n>', 'messages in the part timeline', count, 10_000_000)
   .option('--clients <n>', 'clients in the part fleet', count, 2_000)
   .option('--broker-groups <n>', 'broker groups in the part fleet', count, DEFAULT_GROUPS)
   .option(
@@ -475,6 +480,7 @@ async function benchAll(): Promise<void> {
     if (args.only === 'kept') report.verdicts.push(...(await benchKept(dir, args.keptMessages)));
     if (wanted('fleet')) await benchManyClients(dir);
     if (wanted('keys')) await benchKeyed(dir);
+    if (args.only === 'timeline') report.verdicts.push(...(await benchTimeline(dir, args.timelineMessages)));
     if (wanted('leases')) await benchLeased(dir);
     if (wanted('worker'))
       report.verdicts.push(

@@ -33,6 +33,7 @@ const LOADS: readonly Pick<ComparedLoad, 'client' | 'inFlight'>[] = [
   { client: 'own', inFlight: 64 },
   { client: 'own', inFlight: 512 },
   { client: 'own, batched', inFlight: 512 },
+  { client: 'own, sharding key', inFlight: 512 },
   { client: 'stock', inFlight: 512 },
   { client: 'pulls', inFlight: 4 },
 ];

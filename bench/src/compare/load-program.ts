@@ -17,7 +17,7 @@ const { cpuSeconds } = (await import(process.argv[3] ?? '')) as typeof Cluster;
 const PULL_MESSAGES = 32;
 
 export interface ComparedLoad {
-  readonly client: 'own' | 'own, batched' | 'stock' | 'pulls';
+  readonly client: 'own' | 'own, batched' | 'own, sharding key' | 'stock' | 'pulls';
   readonly inFlight: number;
   readonly bodyBytes: number;
   readonly warmupMs: number;
@@ -39,7 +39,8 @@ async function measure(cluster: Cluster.LocalCluster, load: ComparedLoad): Promi
           window,
           namesrvAddr: cluster.namesrvAddr,
           topic: TOPIC,
-          batch: load.client === 'own, batched',
+          batch: load.client !== 'own',
+          sharded: load.client === 'own, sharding key',
         });
   return window.costOf(result);
 }
