@@ -17,6 +17,7 @@ import { addGroups } from './commands/groups.ts';
 import { addLag } from './commands/lag.ts';
 import { addMembers } from './commands/members.ts';
 import { addMessages } from './commands/messages.ts';
+import { addTimeline } from './commands/timeline.ts';
 import { addMigrate } from './commands/migrate.ts';
 import { addServers } from './commands/run-server.ts';
 import { addMode } from './commands/mode.ts';
@@ -63,6 +64,7 @@ export function buildProgram(names: KnownNames = { topic: [], group: [] }): Comm
   addSend(program);
   addTail(program);
   addMessages(program);
+  addTimeline(program);
   addDeadLetters(program);
   addTimers(program);
   addSchedules(program);

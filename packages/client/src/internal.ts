@@ -29,7 +29,9 @@ export { resetTotals, resetWords, type ResetTotals } from './admin/groups/reset-
 export { readResetPosition } from './admin/groups/reset-position.ts';
 export { receiveFrom, releaseAt, settleAt, type LeasedTopic } from './admin/groups/single-leases.ts';
 export { MessageMover, type LetterReaders } from './admin/messages/message-mover.ts';
-export { FOUND_MAX, TOPICS_PER_SEARCH, WAITING_TOPICS } from './admin/messages/messages.ts';
+export { TOPICS_PER_SEARCH, WAITING_TOPICS } from './admin/messages/messages.ts';
+export { looksLikeId } from './admin/explain/words.ts';
+export { TIMELINE_LIMIT, TIMELINE_LIMIT_MAX } from './admin/timeline/timelines.ts';
 export {
   offsetAt,
   pull,
@@ -109,3 +111,5 @@ export * from './producer/prepared-send.ts';
 export type { TopicRoute } from './network/route-cache.ts';
 export { readReplay, type Replay, type ReplayResult } from './admin/groups/replay-options.ts';
 export { COUNTED_AS } from './admin/dead-letters/dead-letters.ts';
+export { NOT_READABLE } from './admin/messages/key-finder.ts';
+export { hasKey, type TimelineView } from './admin/timeline/timeline-copy.ts';

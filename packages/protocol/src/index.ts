@@ -886,3 +886,4 @@ export * from './headers/extensions/copies.ts';
 export * from './message/dead-request.ts';
 export * from './message/recall-by-key.ts';
 export * from './headers/extensions/replay.ts';
+export * from './headers/extensions/find-messages.ts';

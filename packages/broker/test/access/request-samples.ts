@@ -290,6 +290,7 @@ function administration(): Sample[] {
     sample(RequestCode.LEDGERMQ_GET_GROUP_TRAFFIC, [GET_G, GET_T], { consumerGroup: 'g', topic: 'T' }),
     sample(RequestCode.LEDGERMQ_GET_LOG_ENTRY, [GET_C], { index: '1' }),
     sample(RequestCode.LEDGERMQ_FIND_CLIENTS, [GET_C], { text: 'a' }),
+    sample(RequestCode.LEDGERMQ_FIND_MESSAGES, [READ_T], { topic: 'T', key: 'k', count: '1' }),
     sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T], { topic: 'T', msgId: 'A' }),
     sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T, 'Sub,Get Group:g'], {
       topic: 'T',

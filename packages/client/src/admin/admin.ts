@@ -12,6 +12,7 @@ import { pauseMs } from '../network/retry-policy.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
 import type { RecallKey, RecallOutcome } from '../producer/recall-by-key.ts';
 import { Administration } from './administration.ts';
+import type { Timeline, TimelineOptions } from './timeline/timeline-types.ts';
 import { LetterMethods } from './dead-letters/letter-methods.ts';
 import type {
   CorrectionOptions,
@@ -469,6 +470,18 @@ export class DefaultMQAdmin implements AsyncDisposable {
     options: DryRunOptions = {},
   ): Promise<{ readonly deleted: number }> {
     return this.#letters.delete(group, selection, options);
+  }
+
+  /**
+   * Tells the story of a key over all topics: the messages that have it among their `keys`, as their sharding
+   * key or as their deduplication key, the outputs that steps emitted from them, and what each consumer group
+   * did with them. A long story has pages, the newest first. `missing` says what could not be searched.
+   *
+   * @throws MQError if no broker group can be searched, or the topic of the options does not exist.
+   */
+  async timeline(key: string, options: TimelineOptions = {}): Promise<Timeline> {
+    await this.#brokers();
+    return this.#admin.timelines.of(key, options);
   }
 
   /** Closes all connections. Never rejects. */

@@ -3,9 +3,11 @@ import type { Cluster } from './cluster.ts';
 import { DeadLetters } from './dead-letters/dead-letters.ts';
 import { Explainer } from './explain/explainer.ts';
 import { Groups } from './groups/groups.ts';
+import { KeyFinder } from './messages/key-finder.ts';
 import { Messages } from './messages/messages.ts';
 import { Offsets } from './groups/offsets.ts';
 import { Replays } from './groups/replays.ts';
+import { Timelines } from './timeline/timelines.ts';
 import { Timers } from './messages/timers.ts';
 import { Purges } from './topics/purges.ts';
 import { Schedules } from './topics/schedules.ts';
@@ -28,6 +30,8 @@ export class Administration {
   readonly timers: Timers;
   readonly schedules: Schedules;
   readonly explainer: Explainer;
+  readonly keys: KeyFinder;
+  readonly timelines: Timelines;
   readonly users: Users;
 
   constructor(cluster: Cluster) {
@@ -44,6 +48,8 @@ export class Administration {
     this.timers = new Timers(cluster);
     this.schedules = new Schedules(cluster);
     this.explainer = new Explainer(cluster, this.topics, this.messages);
+    this.keys = new KeyFinder(cluster, this.topics, this.messages);
+    this.timelines = new Timelines(this);
     this.users = new Users(cluster);
   }
 }

@@ -10,6 +10,7 @@ import { messageRoutes } from './routes/messages.ts';
 import { messagingRoutes } from './routes/messaging.ts';
 import { overviewRoutes } from './routes/overview.ts';
 import { scheduleRoutes } from './routes/schedules.ts';
+import { timelineRoutes } from './routes/timeline.ts';
 import { topicDetailRoutes } from './routes/topic-details.ts';
 import { topicRoutes } from './routes/topics.ts';
 import { trafficRoutes } from './routes/traffic.ts';
@@ -28,6 +29,7 @@ export const ROUTES: readonly Route[] = [
   ...messagingRoutes,
   ...messageRoutes,
   ...lookupRoutes,
+  ...timelineRoutes,
   ...deadLetterRoutes,
   ...waitingRoutes,
   ...scheduleRoutes,

@@ -16,3 +16,4 @@ export type * from './schemas/lookups.ts';
 export type * from './schemas/messages.ts';
 export type * from './schemas/traffic.ts';
 export type * from './schemas/waiting.ts';
+export type * from './schemas/timeline.ts';

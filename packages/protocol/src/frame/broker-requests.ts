@@ -76,6 +76,12 @@ const RULES = {
   },
   QUERY_MESSAGE: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'topic', 'topic']] },
   VIEW_MESSAGE_BY_ID: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'message', 'offset']] },
+  // Without a topic, the response has only what the user may read.
+  LEDGERMQ_FIND_MESSAGES: {
+    place: 'exclusive',
+    repeat: 'safe',
+    needs: [['Sub/Get', 'topic', 'topic', 'unused']],
+  },
   LEDGERMQ_GET_JOURNEY: {
     place: 'exclusive',
     repeat: 'safe',
