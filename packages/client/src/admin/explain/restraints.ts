@@ -5,12 +5,21 @@ import type { Copy, Verdict } from './facts.ts';
 
 type Restraint = Pick<Verdict, 'answer' | 'remedy' | 'command'>;
 
-/** The limits and priorities that delay a copy although its group is consuming. Null if there are none. */
-export function restraintOf(
-  group: string,
-  { broker }: Copy,
-  { leased, higher }: QueueReading,
-): Restraint | null {
+/** The pause that a handler has asked for. Null if there is none. */
+export function throttleOf({ broker }: Copy): Restraint | null {
+  const leftMs = broker.group?.throttledMs;
+  if (leftMs === undefined) return null;
+  return {
+    answer: `A handler has throttled the group, which pauses in this topic for another ${durationText(leftMs)}.`,
+    remedy: 'Wait. If the pauses do not end, find out why the service that the handlers call refuses them.',
+  };
+}
+
+/** The pause, limits and priorities that delay a copy although its group is consuming. Null if there are none. */
+export function restraintOf(group: string, copy: Copy, { leased, higher }: QueueReading): Restraint | null {
+  const throttle = leased ? throttleOf(copy) : null;
+  if (throttle !== null) return throttle;
+  const { broker } = copy;
   const limits = broker.group?.limits;
   const limit = limits === undefined ? null : limitOf(group, broker.brokerName, limits, leased);
   if (higher === undefined) return limit;
