@@ -154,7 +154,9 @@ export class ConsumeService {
     if (consumeMessageBatchMaxSize === 1 || listenerFor(source, first)?.type !== 'batch') return 1;
     const end = Math.min(messages.length, from + consumeMessageBatchMaxSize);
     let at = from + 1;
-    while (at < end && messages[at]?.topic === first.topic) at += 1;
+    const fits = (message: MessageExt): boolean =>
+      message.topic === first.topic && listenerFor(source, message)?.type === 'batch';
+    while (at < end && fits(messages[at] as MessageExt)) at += 1;
     return at - from;
   }
 }

@@ -89,7 +89,7 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
       redeliveryMs: REDELIVERY_MS,
       trace: () => this.#trace,
       listenerFor: (source, message) =>
-        this.#member.subscriptions.of(source.queue.topic, message)?.listener ?? this.#listener,
+        this.#member.subscriptions.listenerOf(source.queue.topic, message) ?? this.#listener,
       orderOf: (source, message) =>
         this.#member.subscriptions.of(source.queue.topic, message)?.order ?? 'none',
       mayConsume: (queue) => !isShared || isRetryTopic(queue.topic) || this.#locks.holds(queue),

@@ -1,4 +1,5 @@
 import {
+  DeadLetterResend,
   DLQ_TOPIC_PREFIX,
   ExpressionType,
   isRetryTopic,
@@ -38,6 +39,16 @@ export interface SubscriptionInit {
   readonly listener?: MessageListener | null;
   readonly order?: ConsumeOrder;
 }
+
+/** A pull cannot leave a message to another member. A failure keeps it: it is retried, and at last is a dead letter again. */
+const NOT_SUBSCRIBED: MessageListener = {
+  type: 'one',
+  handle({ topic, tags }) {
+    throw new Error(
+      `this consumer does not subscribe to ${tags === undefined ? 'messages without a tag' : `the tag ${tags}`} in ${topic}`,
+    );
+  },
+};
 
 /** The subscriptions of one consumer, by topic. */
 export class Subscriptions {
@@ -107,6 +118,13 @@ export class Subscriptions {
   of(queueTopic: string, message: Pick<MessageExt<unknown>, 'topic'>): Subscription | undefined {
     if (!isRetryTopic(queueTopic)) return this.get(queueTopic);
     return this.get(message.topic) ?? this.all().find(({ topic }) => topic.startsWith(DLQ_TOPIC_PREFIX));
+  }
+
+  /** The listener for a pulled message; null for that of the consumer. A resent dead letter fails unless its tag is subscribed to. */
+  listenerOf(queueTopic: string, message: MessageExt): MessageListener | null {
+    const { tags = null, listener = null } = this.of(queueTopic, message) ?? {};
+    const isRejected = tags !== null && isRetryTopic(queueTopic) && !tags.has(message.tags ?? '');
+    return isRejected && message.properties.has(DeadLetterResend.LETTER_ID) ? NOT_SUBSCRIBED : listener;
   }
 
   all(): Subscription[] {

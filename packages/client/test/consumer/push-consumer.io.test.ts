@@ -359,6 +359,23 @@ test('dead letters are consumed with their original topic', async (t) => {
   t.is(inbox.messages[0]?.topic, 'Orders');
 });
 
+test('a resent dead letter with a tag that the consumer does not subscribe to fails, and reaches no listener', async (t) => {
+  const cluster = await startFakeCluster(t, { topics: { Orders: 1, '%RETRY%billing': 1 } });
+  const group = onlyGroup(cluster);
+  const inbox = new Inbox();
+  for (const tag of ['refund', 'mail']) {
+    const properties = encodeProperties(
+      new Map(Object.entries({ RETRY_TOPIC: 'Orders', DLQ_RESENT_ID: 'letter', TAGS: tag })),
+    );
+    group.storage.append({ topic: '%RETRY%billing', queueId: 0, body: Buffer.from(tag), properties });
+  }
+  await newConsumer(t, cluster).subscribe('Orders', 'mail', inbox.take).start();
+  t.deepEqual(await inbox.first(1), ['mail']);
+  await group.watch.until(() => group.of(RequestCode.CONSUMER_SEND_MSG_BACK).length > 0);
+  const [back] = group.of(RequestCode.CONSUMER_SEND_MSG_BACK);
+  t.regex(back?.extFields['error'] ?? '', /does not subscribe to the tag refund in Orders/);
+});
+
 test('events tell which queues a member has', async (t) => {
   const cluster = await startFakeCluster(t, { topics: { Orders: 2 } });
   const events: string[] = [];

@@ -1,0 +1,51 @@
+import test from 'ava';
+import { Shop } from './grown-topic.ts';
+
+const KEYS = 4;
+const COUNT = 160;
+
+test('workers with two filters get replayed and new messages of a key in order, and never two at once', (t) =>
+  Shop.run(async (shop) => {
+    const fieldsOf = (at: number): object => ({
+      shardingKey: `customer-${at % KEYS}`,
+      tags: ['refund', 'refund', 'mail', 'refund', 'unwanted'][at % 5],
+    });
+    const wanted = Array.from({ length: COUNT }, (_, at) => at).filter((at) => at % 5 !== 4);
+    const done: string[] = [];
+    const running = new Set<string | undefined>();
+    const failed = new Set<string>();
+    for (const tag of ['refund', 'mail']) {
+      const worker = shop.worker('billing');
+      worker.subscribe(
+        'payments',
+        { selector: tag, order: 'key' },
+        async ({ body, tags, shardingKey, properties }) => {
+          const name = `${properties.has('RETRY_TOPIC') ? 'copy' : 'live'} ${body.toString()}`;
+          if (tags !== tag || running.has(shardingKey)) t.fail(`the worker for ${tag} must not run ${name}`);
+          running.add(shardingKey);
+          await shop.sleep(2);
+          running.delete(shardingKey);
+          if (name.endsWith('41') && !failed.has(name)) {
+            failed.add(name);
+            return { retryAfter: 500 };
+          }
+          return void done.push(name);
+        },
+      );
+      await worker.start();
+    }
+    await shop.send('payments', COUNT, fieldsOf);
+    await shop.until('all are done', () => done.length === wanted.length);
+    await shop.sleep(1_000);
+    done.length = 0;
+
+    await shop.admin.replay('billing', 'payments', { from: 'start' });
+    await shop.send('payments', COUNT, fieldsOf);
+    await shop.until('all are done twice', () => done.length === 2 * wanted.length);
+    const byKey = (offsets: number[]): number[] => offsets.toSorted((a, b) => (a % KEYS) - (b % KEYS));
+    for (const side of ['copy', 'live']) {
+      const offsets = done.filter((name) => name.startsWith(side)).map((name) => Number(name.slice(5)));
+      t.deepEqual(byKey(offsets), byKey(wanted), side);
+    }
+    await shop.until('no lag is left', async () => (await shop.admin.lag('billing')).lag === 0);
+  }));
