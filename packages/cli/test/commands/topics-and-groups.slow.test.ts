@@ -88,6 +88,12 @@ test('a group is reset after a preview', async (t) => {
   t.notRegex((await cluster.run(['lag', '-t', 'payments'])).stdout, /stranger/);
   t.regex((await cluster.run(['lag', '-t', 'payments'])).stdout, /billing/);
   await cluster.run(['groups', 'delete', 'stranger', '--yes']);
+  t.regex((await cluster.run([...reset, '--to-end', '--no-skip', '--yes'])).stderr, /would skip 6 messages/);
+  const replay = ['groups', 'replay', 'billing', '-t', 'payments'];
+  t.is((await cluster.run([...replay, '--yes'])).code, 2);
+  t.like((await cluster.run([...replay, '--from', '1h', '--dry-run', '--json'])).json, [
+    { replayed: 4, unfinished: 6 },
+  ]);
   t.regex((await cluster.run([...reset, '--to-end', '--yes'])).stdout, /skips 6 messages/);
   t.regex(
     (await cluster.run([...reset, '--to-time', '1800000000', '--dry-run'])).stderr,

@@ -222,8 +222,10 @@ test.serial('a consumer that pulls in order gets a replay, and one that polls is
     t.like(await admin.replay('billing', 'orders', { from: 'start' }), { replayed: 5 });
     await shop.until('all come again', () => bodies.length === 10);
     t.is(bodies.join(''), '0123401234');
-    await t.throwsAsync(admin.replay('audit', 'orders', { from: 'start' }), {
-      message: /do not read its retry topic/,
-    });
+    const refused = { message: /do not read its retry topic/ };
+    await t.throwsAsync(admin.replay('audit', 'orders', { from: 'start' }), refused);
+    await poller.shutdown();
+    await shop.sleep(2_000);
+    await t.throwsAsync(admin.replay('audit', 'orders', { from: 'start' }), refused);
   }),
 );

@@ -4,6 +4,7 @@ import { retryTopicOf, type Finished, type FinishedInQueue, type FinishedQuery }
 import { Since } from '../../machine/cluster-version.ts';
 import { CursorKind } from '../../machine/tables/leases/key-cursors.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
+import { JumpKind } from '../../machine/tables/offset-jumps.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Operation } from '../common/operation.ts';
@@ -52,6 +53,12 @@ export function* finishedMessages(
       members?.consumeType === 'CONSUME_POP' ||
       members?.subscriptions.has(retryTopicOf(group)) === true ||
       replica.offsets.queueCount(group, retryTopicOf(group)) > 0,
+    polls:
+      members?.consumeType === 'CONSUME_ACTIVELY' ||
+      queues.some(([queueId]) => {
+        const last = replica.tables.offsets.jumpsOf(group, topic, queueId).at(-1);
+        return last?.by === '' && (last.kind === JumpKind.COMMITS || last.kind === JumpKind.FIRST_COMMIT);
+      }),
     broadcasts: members?.messageModel === 'BROADCASTING',
   };
 }

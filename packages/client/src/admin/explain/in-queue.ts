@@ -328,6 +328,6 @@ function rewind({ facts, copy }: Queued): Pick<Verdict, 'remedy' | 'command'> {
   const place = ['-b', copy.broker.brokerName, '--queue', copy.queueId, '--to-offset', copy.queueOffset];
   return {
     remedy: 'Rewind the group in this queue. It then also gets the later messages again.',
-    command: ledgermq('groups', 'reset', operand(facts.group), '-t', facts.topic, ...place),
+    command: ledgermq('groups', 'reset', operand(facts.group), '-t', facts.topic, ...place, '--no-skip'),
   };
 }

@@ -239,7 +239,7 @@ export class Replays {
       throw notPossible(
         `${group} has not consumed ${topic}, or keeps its own offsets; check both names, or ${instead}`,
       );
-    if (!answers.some(({ readsRetries }) => readsRetries))
+    if (answers.some(({ polls }) => polls) && !answers.some(({ readsRetries }) => readsRetries))
       throw notPossible(
         `the consumers of ${group} do not read its retry topic, through which a replay comes; ${instead}`,
       );

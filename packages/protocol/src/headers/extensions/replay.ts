@@ -57,6 +57,8 @@ export interface Finished {
   readonly unfinished: readonly number[];
   /** Whether this broker group has seen the group take leases in the topic, or read its retry topic. */
   readonly readsRetries: boolean;
+  /** Whether it has seen consumers of the group that seek by themselves. They do not read the retry topic. */
+  readonly polls: boolean;
   readonly broadcasts: boolean;
 }
 
@@ -66,6 +68,7 @@ export const decodeFinished: (body: Buffer) => Finished = jsonDecoder('the finis
   queues: list(object({ queueId: natural, finishedTo: natural, next: natural })),
   unfinished: list(natural),
   readsRetries: flag,
+  polls: flag,
   broadcasts: flag,
 });
 
