@@ -210,9 +210,19 @@ test.serial('the grants that the page lists for the methods of Admin suffice', a
     await adminFor(method)[method]('T', 'yearly');
   const [sent] = await run(t, 'send', 'T first');
   await adminFor('resetOffsets').resetOffsets('G', 'T', 'begin');
-  await adminFor('replay').replay('G', 'T', { from: 'start' });
   t.like(await adminFor('lag').lag('G', 'T'), { lag: 1 });
   t.like(await adminFor('explain').explain(String(sent?.['msgId']), 'G'), { state: 'not-reached' });
+  const id = String(sent?.['msgId']);
+  {
+    await using consumer = new DefaultMQPushConsumer('G', { ...client, maxReconsumeTimes: 0 });
+    await consumer.subscribe('T', () => 'RECONSUME_LATER').start();
+    await retryUntil(async () => (await root.topics.stats('%DLQ%G')).messages > 0, 'there is a dead letter');
+  }
+  await adminFor('deadLetters').deadLetters('G');
+  await adminFor('resendDeadLetters').resendDeadLetters('G', { all: true });
+  await adminFor('correctDeadLetter').correctDeadLetter('G', id, { body: 'second' }, { force: true });
+  t.like(await adminFor('replay').replay('G', 'T', { from: 'start' }), { unfinished: 1 });
+  await adminFor('deleteDeadLetters').deleteDeadLetters('G', { resent: true });
   t.true((await adminFor('topics').topics()).includes('T'));
   t.true((await adminFor('groups').groups()).some(({ group }) => group === 'G'));
   for (const method of ['describeTopic', 'purgeTopic', 'deleteTopic'] as const)

@@ -59,10 +59,10 @@ function identityOf({ message, isFromRetryTopic }: Lease): string {
  * What tells a delivery that an operator has asked for, by a reset, a resend or a replay, from earlier ones. All its attempts share it.
  * Empty for the first delivery.
  */
-function passOf({ message: { properties }, isFromRetryTopic, resetAt }: Lease): string {
-  const marks = isFromRetryTopic
-    ? [DeadLetterResend.LETTER_ID, REPLAY_PROPERTY].map((name) => properties.get(name))
-    : [];
+function passOf({ message: { properties, offsetMsgId }, isFromRetryTopic, resetAt }: Lease): string {
+  // One letter may be resent several times, so only the copy tells which resend this is.
+  const resend = properties.has(DeadLetterResend.LETTER_ID) && offsetMsgId.slice(-ADDRESS_CHARS);
+  const marks = isFromRetryTopic ? [resend, properties.get(REPLAY_PROPERTY)] : [];
   return [resetAt, ...marks].map((mark) => (mark ? ` ${mark}` : '')).join('');
 }
 
