@@ -218,6 +218,7 @@ test.serial('a consumer that pulls in order gets a replay, and one that polls is
     poller.subscribe('orders');
     await poller.start();
     await poller.poll(5_000);
+    await poller.commit();
     await shop.sleep(12_000);
     t.like(await admin.replay('billing', 'orders', { from: 'start' }), { replayed: 5 });
     await shop.until('all come again', () => bodies.length === 10);
