@@ -13,6 +13,7 @@ import { MessageScreen } from '../screens/messages/message.tsx';
 import { MessagesScreen } from '../screens/messages/messages.tsx';
 import { NowScreen } from '../screens/now/now.tsx';
 import { SchedulesScreen } from '../screens/schedules/schedules.tsx';
+import { TimelineScreen } from '../screens/timeline/timeline.tsx';
 import { TopicScreen } from '../screens/topics/topic.tsx';
 import { TopicsScreen } from '../screens/topics/topics.tsx';
 import { WaitingScreen } from '../screens/waiting/waiting.tsx';
@@ -48,6 +49,7 @@ export const SCREENS: readonly Screen[] = [
 /** Views to which only the search field leads. */
 const LOOKUPS: readonly Partial<Screen>[] = [
   { path: 'clients', One: ClientsScreen },
+  { path: 'timeline', One: TimelineScreen },
   { path: 'log', One: LogEntriesScreen },
 ];
 

@@ -30,7 +30,7 @@ function clientSuggestions(word: string, found: Clients | null): Record<'whole' 
   return { whole: isWhole ? [suggestion] : [], part: !isWhole && names.length > 0 ? [suggestion] : [] };
 }
 
-/** Where a word can lead: topics, groups and clients with such names, messages with this key or id, and a log entry. */
+/** Where a word can lead: topics, groups and clients with such names, messages with this key or id, its timeline, and a log entry. */
 export function useSuggestions(word: string): Suggestions {
   const { mayReadCluster } = useSession();
   const search = useSettled(word, 120);
@@ -66,6 +66,7 @@ export function useSuggestions(word: string): Suggestions {
     ...names.sort((a, b) => Number(b.name === word) - Number(a.name === word)),
     ...whole,
     { name: word, kind: 'key or id of a message', address: href(['messages'], { key: word }) },
+    { name: word, kind: 'timeline of a key', address: href(['timeline', word]) },
     ...entries,
     ...part,
   ];

@@ -8,3 +8,11 @@ export function TopicLink({ topic }: { readonly topic: string }): VNode {
 export function GroupLink({ group }: { readonly group: string }): VNode {
   return <a href={href(['groups', group])}>{group}</a>;
 }
+
+export function TimelineLink({ of }: { readonly of: string }): VNode {
+  return (
+    <a href={href(['timeline', of])} title="Its timeline">
+      {of}
+    </a>
+  );
+}

@@ -114,18 +114,19 @@ interface CursorProps {
   readonly next: string | null;
   /** Of the cursor in the address. */
   readonly parameter?: string;
+  readonly names?: readonly [first: string, next: string];
 }
 
 /** For lists that can only be continued. The browser's Back button leads to the page before. */
-export function CursorPager({ next, parameter = 'cursor' }: CursorProps): VNode {
+export function CursorPager({
+  next,
+  parameter = 'cursor',
+  names = ['First page', 'Next'],
+}: CursorProps): VNode {
   const isFirst = !useRoute().query.has(parameter);
   const moveTo = (cursor: string | null) => (): void => go(hrefWith({ [parameter]: cursor }));
   return (
-    <Steps
-      names={['First page', 'Next']}
-      onBack={isFirst ? null : moveTo(null)}
-      onForth={next === null ? null : moveTo(next)}
-    >
+    <Steps names={names} onBack={isFirst ? null : moveTo(null)} onForth={next === null ? null : moveTo(next)}>
       {next === null ? 'End of the list' : 'There are more'}
     </Steps>
   );

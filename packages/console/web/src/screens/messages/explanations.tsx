@@ -1,4 +1,4 @@
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import type { Explanation, Explanations } from '../../data/api.ts';
 import { go, href, hrefWith, locate, useRoute } from '../../data/route.ts';
 import { useResource } from '../../data/use-resource.ts';
@@ -30,15 +30,20 @@ const STATES: Readonly<Record<Explanation['state'], readonly [Tone, string]>> = 
 };
 const PAGE = 10;
 
-function Answer({
-  explanation,
-  topic,
-}: {
+export function StateBadge({ state }: Pick<Explanation, 'state'>): VNode {
+  const [tone, words] = STATES[state];
+  return <Badge tone={tone}>{words}</Badge>;
+}
+
+interface AnswerProps {
   readonly explanation: Explanation;
   readonly topic: string;
-}): VNode {
+  /** More about it, and the actions. */
+  readonly children?: ComponentChildren;
+}
+
+export function Answer({ explanation, topic, children }: AnswerProps): VNode {
   const { group, state, answer, doubts, remedy, command, blockedBy, journey } = explanation;
-  const [tone, words] = STATES[state];
   const hasFailed = journey.some(({ place }) => place.endsWith('retry') || place === 'dead-letter');
   return (
     <li>
@@ -46,7 +51,7 @@ function Answer({
         <strong>
           <GroupLink group={group} />
         </strong>
-        <Badge tone={tone}>{words}</Badge>
+        <StateBadge state={state} />
       </div>
       <div>
         <p>
@@ -65,6 +70,7 @@ function Answer({
             {command !== null && <Command text={command} />}
           </div>
         )}
+        {children}
         {hasFailed && (
           <details>
             <summary>Its journey in {countOf(journey.length, 'step')}</summary>

@@ -6,7 +6,7 @@ import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
 import { Card, Facts, Heading, type Fact } from '../../parts/layout.tsx';
-import { TopicLink } from '../../parts/links.tsx';
+import { TimelineLink, TopicLink } from '../../parts/links.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Moment } from '../../parts/time.tsx';
 import { countOf, number } from '../../text/format.ts';
@@ -22,7 +22,8 @@ function propertiesOf({ properties }: Message, ofSystem: boolean): Fact[] {
 }
 
 function Properties({ message }: { readonly message: Message }): VNode {
-  const { topic, storedIn, brokerName, queueId, queueOffset, keys, schedule } = message;
+  const { topic, storedIn, brokerName, queueId, queueOffset, keys, shardingKey, deduplicationKey, schedule } =
+    message;
   const [own, system] = [propertiesOf(message, false), propertiesOf(message, true)];
   return (
     <div class="padded stack">
@@ -30,10 +31,18 @@ function Properties({ message }: { readonly message: Message }): VNode {
         facts={[
           ['Topic', <TopicLink topic={topic} />],
           ['Tag', message.tag],
-          ['Keys', keys.length > 0 && keys.join(' ')],
-          ['Sharding key', message.shardingKey],
+          [
+            'Keys',
+            keys.length > 0 &&
+              keys.map((key) => (
+                <>
+                  <TimelineLink of={key} />{' '}
+                </>
+              )),
+          ],
+          ['Sharding key', shardingKey && <TimelineLink of={shardingKey} />],
           ['Priority', message.priority],
-          ['Deduplication key', message.deduplicationKey],
+          ['Deduplication key', deduplicationKey && <TimelineLink of={deduplicationKey} />],
           [
             'Schedule',
             schedule !== null && (

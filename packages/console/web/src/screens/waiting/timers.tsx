@@ -14,8 +14,7 @@ import { countOf } from '../../text/format.ts';
 import { BODY, keyOf, MESSAGE, TOPIC } from '../messages/message-table.tsx';
 import { DueChart } from './due-chart.tsx';
 
-function Actions({ id, keys, msgId }: Timer): VNode {
-  const name = keys[0] ?? msgId;
+export function TimerButtons({ id, name }: { readonly id: string; readonly name: string }): VNode {
   return (
     <>
       <ChangeButton
@@ -72,7 +71,11 @@ export function TimersCard(): VNode {
                     { ...TOPIC, secondary: true },
                     BODY,
                     { title: 'Due', kind: 'number', cell: Due },
-                    { title: 'Actions', kind: 'actions', cell: Actions },
+                    {
+                      title: 'Actions',
+                      kind: 'actions',
+                      cell: ({ id, keys, msgId }) => <TimerButtons id={id} name={keys[0] ?? msgId} />,
+                    },
                   ]}
                 />
                 <CursorPager next={next} parameter="timers" />
