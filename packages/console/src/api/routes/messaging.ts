@@ -16,6 +16,7 @@ import {
   JobProperty,
   RateHintsByName,
   TAG_EXPRESSION_LENGTH_MAX,
+  throttleMsOf,
   type Lease,
   type RateHints,
   type ReceivedMessage,
@@ -68,6 +69,7 @@ const SETTLING: Readonly<Record<NonNullable<Settle['action']>, string>> = {
   retry: 'schedules another attempt for',
   extend: 'extends the lease of',
   release: 'gives back',
+  throttle: 'pauses the group in this topic, and gives back',
   'dead-letter': 'makes a dead letter of each of',
 };
 
@@ -212,14 +214,24 @@ export const messagingRoutes: readonly Route[] = [
       caller,
     }) {
       const leases = receipts.map((receipt, at) => ({ ...leaseOf(receipt), at }));
-      const time = ms ?? (action === 'extend' ? LEASE_MS : undefined);
+      const throttleMs = action === 'throttle' ? throttleMsOf(ms) : undefined;
+      const time = throttleMs ?? ms ?? (action === 'extend' ? LEASE_MS : undefined);
+      const byBroker = Map.groupBy(leases, ({ brokerName }) => brokerName);
+      const routed = throttleMs === undefined ? null : await caller.cluster.routes.refresh(topic);
+      for (const name of brokersOf(routed?.subscribeQueues ?? []))
+        byBroker.set(name, byBroker.get(name) ?? []);
       const results: Settled['results'] = [];
-      await onEach([...Map.groupBy(leases, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
+      await onEach([...byBroker], async ([brokerName, own]) => {
         if (!caller.cluster.hasSeen(brokerName) && !(await caller.cluster.brokers()).includes(brokerName))
           throw new Problem('not-found', 'a receipt names an unknown broker group');
         if (dryRun) return;
-        const settlements = own.map((lease) => ({ ...lease, action, ms: time, error }));
-        const settled = await settleAt(caller.cluster, { brokerName, group, topic }, settlements);
+        const settlements = own.map((lease) => ({
+          ...lease,
+          action: action === 'throttle' ? ('release' as const) : action,
+          ms: time,
+          error,
+        }));
+        const settled = await settleAt(caller.cluster, { brokerName, group, topic, throttleMs }, settlements);
         for (const [i, { at }] of own.entries()) results[at] = settled[i] ?? 'stale';
       });
       const count = dryRun ? receipts.length : results.filter((result) => result !== 'stale').length;

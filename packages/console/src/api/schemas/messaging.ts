@@ -161,15 +161,20 @@ export const Settle = withRule(
       { minItems: 1, maxItems: 1_024 },
     ),
     action: Type.Optional(
-      Type.Enum(['acknowledge', 'retry', 'extend', 'release', 'dead-letter'], {
-        description: 'Default `acknowledge`. After `release` the attempt does not count.',
+      Type.Enum(['acknowledge', 'retry', 'extend', 'release', 'throttle', 'dead-letter'], {
+        description:
+          'Default `acknowledge`. After `release` the attempt does not count. `throttle` also pauses the group in this topic.',
       }),
     ),
-    ms: ms('The delay of a retry, or the new time of the lease.', 0, DAY_MS),
+    ms: ms(
+      'The delay of a retry, the new time of the lease, or the pause of a throttle: by default a second, and at most an hour.',
+      0,
+      DAY_MS,
+    ),
     error: Type.Optional(word('What went wrong; it is stored with a dead letter.')),
   }),
   ({ action = 'acknowledge', ms: given, error }) => {
-    if (error !== undefined && (action === 'acknowledge' || action === 'extend'))
+    if (error !== undefined && (action === 'acknowledge' || action === 'extend' || action === 'throttle'))
       return `has an error, which ${action} does not take; for a failure, set action to retry or dead-letter`;
     if (given !== undefined && (action === 'acknowledge' || action === 'dead-letter'))
       return `has ms, which ${action} does not take; set action to retry, extend or release`;
