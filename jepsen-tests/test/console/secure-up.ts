@@ -12,14 +12,21 @@ export interface Keys {
   readonly secretKey: string;
 }
 
-/** `ledgermq up --secure` with one broker group, known only by what it prints. */
+/** `ledgermq up --secure`, known only by what it prints. */
 export class SecureUp {
   #process: ChildProcess | null = null;
   readonly #variables: Record<string, string> = {};
   consoleUrl: string = '';
 
-  async start(): Promise<void> {
-    const options = ['--secure', '--ephemeral', '--groups', '1', '--port', String(await freePortOfUp())];
+  async start(groups: number = 1): Promise<void> {
+    const options = [
+      '--secure',
+      '--ephemeral',
+      '--groups',
+      String(groups),
+      '--port',
+      String(await freePortOfUp()),
+    ];
     const up = spawn(
       process.execPath,
       [join(ROOT, 'packages', 'cli', 'bin', 'ledgermq.mjs'), 'up', ...options],
