@@ -186,51 +186,65 @@ test.serial('a master of an earlier release is searched topic by topic, and is n
   }),
 );
 
-test.serial('messages are found after their part of the log was deleted', (t) =>
+/** A message that waits for a retry, one that its group has not reached, and a timer. */
+async function leaveUnfinished(shop: Shop): Promise<string[]> {
+  for (const topic of ['orders', 'unread', 'fill']) await shop.admin.ensureTopic(topic, { queues: 1 });
+  await shop
+    .worker('billing')
+    .subscribe('orders', () => ({ retryAfter: HOUR_MS }))
+    .start();
+  const late = shop.worker('late').subscribe('unread', () => undefined);
+  await late.start();
+  await shop.sleep(3_000);
+  await late.shutdown();
+  for (const fields of [
+    { topic: 'orders' },
+    { topic: 'unread' },
+    { topic: 'orders', delayTimeMs: HOUR_MS },
+  ]) {
+    await shop.producer.send({ body: 'x', shardingKey: 'k', ...fields });
+    await shop.sleep(100);
+  }
+  await shop.sleep(3_000);
+  return [
+    'orders x stored billing:waiting-for-retry',
+    'unread x stored late:not-reached',
+    'orders x not-due',
+  ];
+}
+
+const SMALL_LOG = { founders: 1, groups: 1, segmentBytes: 65_536, snapshotIntervalBytes: 65_536 };
+
+test.serial('relocated messages are told once while their originals are still in the log', (t) =>
   AdminCluster.run(
     (cluster) =>
       cluster.command(async (session) => {
         const shop = new Shop(session);
-        for (const topic of ['orders', 'unread']) await shop.admin.ensureTopic(topic, { queues: 1 });
-        await shop.admin.ensureTopic('fill', { queues: 1 });
-        await shop
-          .worker('billing')
-          .subscribe('orders', () => ({ retryAfter: HOUR_MS }))
-          .start();
-        const late = shop.worker('late').subscribe('unread', () => undefined);
-        await late.start();
-        await shop.sleep(3_000);
-        await late.shutdown();
-        for (const fields of [
-          { topic: 'orders' },
-          { topic: 'unread' },
-          { topic: 'orders', delayTimeMs: HOUR_MS },
-        ]) {
-          await shop.producer.send({ body: 'x', shardingKey: 'k', ...fields });
-          await shop.sleep(100);
-        }
-        await shop.sleep(3_000);
-        const before = rowsOf(await shop.admin.timeline('k'));
-        const end = cluster.master()!.appliedEnd;
-        for (let round = 0; cluster.master()!.logRange().start <= end; round += 1) {
-          if (round === 100) throw new Error('the log is not deleted');
-          await shop.send('fill', 8, () => ({ body: Buffer.alloc(4_000) }));
-          await shop.sleep(1_000);
-          t.deepEqual(rowsOf(await shop.admin.timeline('k')), before);
-        }
-        t.deepEqual(before, [
-          'orders x stored billing:waiting-for-retry',
-          'unread x stored late:not-reached',
-          'orders x not-due',
-        ]);
+        const rows = await leaveUnfinished(shop);
+        const master = cluster.master()!;
+        Object.defineProperty(master.timers, 'heldLogTo', { value: master.appliedEnd });
+        await shop.sleep(5_000);
+        t.true(master.tables.runs.count > 0);
+        t.deepEqual(rowsOf(await shop.admin.timeline('k')), rows);
       }),
-    {
-      founders: 1,
-      groups: 1,
-      segmentBytes: 65_536,
-      logBytesMax: 0,
-      expiresAtOnce: true,
-      snapshotIntervalBytes: 65_536,
-    },
+    { ...SMALL_LOG, logBytesMax: 0 },
+  ),
+);
+
+test.serial('leased and delayed messages are found after their part of the log was deleted', (t) =>
+  AdminCluster.run(
+    (cluster) =>
+      cluster.command(async (session) => {
+        const shop = new Shop(session);
+        const [leased, , timer] = await leaveUnfinished(shop);
+        const end = cluster.master()!.appliedEnd;
+        await shop.until('the log is deleted', async () => {
+          await shop.send('fill', 8, () => ({ body: Buffer.alloc(4_000) }));
+          return cluster.master()!.logRange().start > end;
+        });
+        // `logBytesMax` has deleted the message that nobody had received.
+        t.deepEqual(rowsOf(await shop.admin.timeline('k')), [leased, timer]);
+      }),
+    { ...SMALL_LOG, logBytesMax: 262_144 },
   ),
 );
