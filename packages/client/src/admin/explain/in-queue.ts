@@ -10,7 +10,7 @@ import type {
 import { ledgermq, operand } from '../command-line.ts';
 import type { Copy, MessageFacts, Verdict } from './facts.ts';
 import { passageOf } from './passage.ts';
-import { restraintOf } from './restraints.ts';
+import { restraintOf, throttleOf } from './restraints.ts';
 import { queueText, when } from './words.ts';
 
 /** A copy that consumers can read: in its topic, or in the retry topic of the group. */
@@ -215,8 +215,10 @@ function leased(queued: Queued, { state, attempts, visibleAt: time, owner, unset
       : 'Its consumer failed or gave it back';
   const cause = state === 'timed-out' ? 'Its lease ran out' : released;
   const next = { state: 'waiting-for-retry', attempt: attempt + 1, time } as const;
-  if (time > copy.broker.time)
-    return { ...next, answer: `${cause}. Attempt ${next.attempt} is due ${when(copy, time)}.` };
+  if (time > copy.broker.time) {
+    const due = `${cause}. Attempt ${next.attempt} is due ${when(copy, time)}.`;
+    return { ...next, answer: `${due} ${throttleOf(copy)?.answer ?? ''}`.trimEnd() };
+  }
   const obstacle = obstacleOf(queued) ?? restraintOf(queued.facts.group, copy, queued.reading);
   return {
     ...obstacle,
