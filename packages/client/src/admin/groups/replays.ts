@@ -169,7 +169,7 @@ export class Replays {
     if (key === null) for (const { next, to } of ranges) counts.unfinished += to - next;
     const read = this.#read(
       key === null ? ranges.map((range) => ({ ...range, to: range.next })) : ranges,
-      key,
+      plan,
     );
     for await (const batch of batchesOf(read, FINISHED_ASKED_MAX, (message) => message)) {
       const rangeOf = (message: StoredMessage): ReplayRange =>
@@ -206,9 +206,12 @@ export class Replays {
     };
   }
 
-  #read(ranges: readonly QueueRange[], key: string | null): AsyncIterable<StoredMessage> {
-    const filled = ranges.filter(({ from, to }) => from < to);
-    return key === null ? this.#messages.read(filled) : withKey(this.#messages, filled, key);
+  #read(
+    ranges: readonly QueueRange[],
+    { key, from, to }: Pick<Replay, 'key' | 'from' | 'to'>,
+  ): AsyncIterable<StoredMessage> {
+    const filled = ranges.filter((range) => range.from < range.to);
+    return key === null ? this.#messages.read(filled) : withKey(this.#cluster, filled, { key, from, to });
   }
 
   async #letters({ group, topic, from, key }: Replay, brokers: Brokers): Promise<LetterOutcomes> {
@@ -216,7 +219,11 @@ export class Replays {
     const since = from === 'start' ? from : Math.max(1, from - CLOCKS_DIFFER_MS);
     const read = async (name: string): Promise<AsyncIterable<StoredMessage>> => {
       const holders = [...new Set([...brokers, ...(await this.#topics.routedBrokers(name))])];
-      return this.#read(await this.#messages.ranges(name, since, 'end', holders), key);
+      return this.#read(await this.#messages.ranges(name, since, 'end', holders), {
+        key,
+        from: since,
+        to: 'end',
+      });
     };
     for await (const letter of await read(dlqTopicOf(group))) outcomes.addLetter(letter);
     for await (const retry of await read(retryTopicOf(group))) outcomes.addRetry(retry);
