@@ -1,10 +1,11 @@
 // Runs the samples of the guides in docs/developing as they are. They share one cluster, as they do for a reader.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { compileFunction, runInNewContext } from 'node:vm';
 import { Producer, UnrecoverableError, Worker, type MessageExt } from '@ledgermq/client';
-import { Program, until } from '@ledgermq/harness';
+import { Program, scratchFolder, until } from '@ledgermq/harness';
 import test, { type ExecutionContext } from 'ava';
 import { startTestCluster } from '../src/index.ts';
 
@@ -168,4 +169,108 @@ test('the backlog of one tenant takes three slots, and does not delay the jobs o
   await mq.drained('importers');
   t.like(counts, { small: 10, large: 600 });
   t.true(counts.runningMax <= 3);
+});
+
+/** The collector of the recipe for fan-in, with a database on disk and names of its own. */
+class FanIn {
+  readonly #t: ExecutionContext;
+  readonly #name: string;
+  readonly #code: string;
+  #programs = 0;
+
+  /** @param isFaulty whether it skips a part that the database has, as is right for a handler without outputs */
+  constructor(t: ExecutionContext, name: string, isFaulty = false) {
+    const { code = '' } = SAMPLES.find(({ file }) => file === 'shipping') ?? {};
+    this.#t = t;
+    this.#name = `${name}-${isFaulty ? 'faulty' : 'right'}`;
+    this.#code = code
+      .slice(0, code.indexOf('// The other services'))
+      .replaceAll(/'(packed-parts|packed-orders|part-collectors)'/g, `'$1-${this.#name}'`)
+      .replace("':memory:'", JSON.stringify(join(scratchFolder(t), 'parts.db')))
+      .replace('record.run(order, part);', (line) =>
+        isFaulty ? `if (${line.slice(0, -1)}.changes === 0) return; COMMITTED` : `${line} COMMITTED`,
+      );
+  }
+
+  get group(): string {
+    return `part-collectors-${this.#name}`;
+  }
+
+  /** @param committed runs in the handler, right after the commit */
+  async collector(committed = '', workerOptions = ''): Promise<Program> {
+    const code = this.#code
+      .replace('COMMITTED', committed)
+      .replace(`Worker('${this.group}'`, `$&, { ${workerOptions} }`);
+    const file = `shipping-${this.#name}-${(this.#programs += 1)}`;
+    const sample = {
+      page: '',
+      file,
+      code: `${code}console.log('started');`,
+      output: '',
+      isInAnyOrder: false,
+    };
+    const program = start(this.#t, sample);
+    await program.printed(/started/);
+    return program;
+  }
+
+  async pack(order: number, part: number, parts: number): Promise<void> {
+    await producer.send({
+      topic: `packed-parts-${this.#name}`,
+      body: JSON.stringify({ order, part, parts }),
+    });
+  }
+
+  async shipments(): Promise<string[]> {
+    const [group, bodies] = [`shippers-${this.#name}`, [] as string[]];
+    await mq.drained(this.group);
+    await using worker = new Worker(group, options);
+    await worker
+      .subscribe(`packed-orders-${this.#name}`, ({ body }) => void bodies.push(String(body)))
+      .start();
+    await mq.drained(group);
+    return bodies.sort();
+  }
+}
+
+for (const isFaulty of [false, true]) {
+  const recipe = isFaulty
+    ? 'fan-in that emits only for a new part ships nothing'
+    : 'fan-in ships each order once';
+
+  test(`${recipe} when every part is delivered twice`, async (t) => {
+    const fanIn = new FanIn(t, 'twice', isFaulty);
+    const orders = Array.from({ length: 10 }, (_, order) => order);
+    await fanIn.collector();
+    await mq.deliverTwice(fanIn.group);
+    await Promise.all(orders.flatMap((order) => [1, 2, 3].map((part) => fanIn.pack(order, part, 3))));
+    t.deepEqual(await fanIn.shipments(), isFaulty ? [] : orders.map((order) => `order ${order}`));
+  });
+
+  test(`${recipe} when its worker is killed after the commit of the last part`, async (t) => {
+    const fanIn = new FanIn(t, 'killed', isFaulty);
+    const dying = await fanIn.collector(
+      "if (part === 2) process.kill(process.pid, 'SIGKILL');",
+      'leaseTime: 1_000',
+    );
+    await fanIn.pack(7, 1, 2);
+    await mq.drained(fanIn.group);
+    await fanIn.pack(7, 2, 2);
+    await dying.ended;
+    await fanIn.collector();
+    t.deepEqual(await fanIn.shipments(), isFaulty ? [] : ['order 7']);
+  });
+}
+
+test('fan-in ships an order once when two workers see it complete at the same time', async (t) => {
+  const fanIn = new FanIn(t, 'together');
+  const waitForOther = `console.log('has', part);
+    while (partsOf.all(order).length < parts) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);`;
+  const first = await fanIn.collector(waitForOther, 'concurrency: 1');
+  await fanIn.pack(7, 1, 2);
+  await first.printed(/has 1/);
+  const second = await fanIn.collector(waitForOther, 'concurrency: 1');
+  await fanIn.pack(7, 2, 2);
+  await second.printed(/has 2/);
+  t.deepEqual(await fanIn.shipments(), ['order 7']);
 });
