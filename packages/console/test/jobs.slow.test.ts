@@ -194,3 +194,20 @@ test.serial("masks hide values in a schedule's message, and are never stored", a
     message: { body: { content: '{"card":"4111-x","sum":2}' }, properties: { card: '4111-y' } },
   });
 });
+
+test.serial('a delayed message is cancelled by its key, but not in a dry run', async (t) => {
+  await api.ok('POST /topics', { topic: 'reminders', deduplicationWindowMs: 60_000 });
+  const key = { topic: 'reminders', deduplicationKey: 'order 8' };
+  t.like(await api.ok('POST /timers/cancel', key), { outcome: 'not-found' });
+  const message = { body: 'pay', deduplicationKey: key.deduplicationKey, delayMs: 3_600_000 };
+  await api.ok('POST /topics/reminders/messages', message);
+  const waiting = async (): Promise<number> =>
+    (await api.ok<Api.Timers>('GET /timers')).items.filter(({ topic }) => topic === key.topic).length;
+  t.like(await api.ok('POST /timers/cancel?dryRun=true', key), { outcome: null });
+  t.is(await waiting(), 1);
+  t.like(await api.ok('POST /timers/cancel', key), {
+    outcome: 'recalled',
+    command: "ledgermq timers cancel --topic reminders --deduplication-key 'order 8'",
+  });
+  t.is(await waiting(), 0);
+});

@@ -234,7 +234,7 @@ export class GroupServer {
           router,
           clock,
         }),
-        send: new SendMessageProcessor(service.sends, brokerName, service.counters),
+        send: new SendMessageProcessor(service, brokerName),
         pull: new PullMessageProcessor(service.pulls, service.slaveReads, service.traffic, service.counters),
         sendBacks: service.sendBacks,
         proofs,
@@ -322,6 +322,7 @@ export class GroupServer {
     if (topic === SystemTopic.SCHEDULE || topic === SystemTopic.TIMER) this.#service.timerDelivery.arrived();
     this.#service.longPolls.arrived(topic, queueId, maxOffset, tagsCode);
     this.#service.leases.arrived(topic);
+    this.#service.deadRequests.arrived(topic, queueId);
   }
 
   /** The role of this replica or the known master changed. */

@@ -21,6 +21,7 @@ import { DelayLevels } from './delay/delay-levels.ts';
 import { DelayedBytes } from './delay/delayed-bytes.ts';
 import { levelProgress, type LevelProgress } from './delay/level-progress.ts';
 import { MessageDelays } from './delay/message-delays.ts';
+import { KeyedTimers } from './delay/keyed-timers.ts';
 import { RecallOperation } from './delay/recall-message.ts';
 import { SendOrder } from './delay/send-order.ts';
 import { TimerDelivery } from './delay/timer-delivery.ts';
@@ -34,6 +35,7 @@ import { IdleGroups } from './groups/idle-groups.ts';
 import { Inheritance } from './groups/inheritance.ts';
 import { SubscriptionGroupOperations } from './groups/subscription-group-operations.ts';
 import { LastHour } from './history/last-hour.ts';
+import { DeadRequests } from './journey/dead-requests.ts';
 import { KeyGuard } from './keys/key-guard.ts';
 import { KeyHolds } from './keys/key-holds.ts';
 import { NO_OTHER_GROUPS, type OtherGroups } from './keys/other-groups.ts';
@@ -69,6 +71,7 @@ import { ScheduleOperations } from './schedules/schedule-operations.ts';
 import { ScheduleRuns } from './schedules/schedule-runs.ts';
 import { ConditionalSends } from './send/conditional-sends.ts';
 import { keyExpiry } from './send/deduplication-key.ts';
+import { Duplicates } from './send/duplicates.ts';
 import { HeldMessages } from './send/held-messages.ts';
 import { KeyFence } from './send/key-fence.ts';
 import { RetriedSends } from './send/retries/retried-sends.ts';
@@ -185,7 +188,10 @@ export class GroupService {
   readonly backlogs: BacklogLimit;
   readonly sends: SendOperation;
   readonly sendBacks: SendBackOperation;
+  readonly duplicates: Duplicates;
   readonly recalls: RecallOperation;
+  readonly keyedTimers: KeyedTimers;
+  readonly deadRequests: DeadRequests;
   readonly transactionEnds: EndTransactionOperation;
   readonly timerDelivery: TimerDelivery;
   readonly timers: TimerOperations;
@@ -385,6 +391,9 @@ export class GroupService {
 
     this.timerDelivery = new TimerDelivery(context, messages, order);
     this.timers = new TimerOperations(context, records, this.timerDelivery);
+    this.keyedTimers = new KeyedTimers(context, this.timers);
+    this.duplicates = new Duplicates(records, this.keyedTimers);
+    this.deadRequests = new DeadRequests(this);
     this.scheduleRuns = new ScheduleRuns(context, conditionalSends, counters);
     this.schedules = new ScheduleOperations(context, this.scheduleRuns);
     this.topicMoves = new TopicMoves(context, {
@@ -440,6 +449,7 @@ export class GroupService {
       this.topicMoves,
       movingLimits,
       new UserTableWriter(replica, ports.users.store),
+      this.deadRequests,
     ];
     this.#duties = duties.map((duty) => new DutyLoop(duty, { clock, faults: replica.faults }));
     replica.duties.assign(this.#duties);

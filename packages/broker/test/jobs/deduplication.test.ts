@@ -33,14 +33,14 @@ test('a batch stores the messages whose keys are new, and says which those are',
   t.like((await group.done(message('e', other))).extFields, { duplicates: '1' });
 });
 
-test('a delayed message has its key from its send on, and its duplicate is told its queue', async (t) => {
+test('a delayed message has its key from its send on, and its duplicate is told its queue and its handle', async (t) => {
   const group = await JobGroup.start(WINDOW);
   const delayed = { ...KEY, TIMER_DELAY_MS: '500' };
   const first = await group.done(message('first', delayed, { queueId: 2 }));
   for (const properties of [KEY, delayed]) {
     const { extFields } = await group.done(message('second', properties));
     t.like(extFields, { duplicates: '1', queueId: '2', msgId: first.extFields['msgId'] });
-    t.false('recallHandle' in extFields);
+    t.is(extFields['recallHandle'], properties === delayed ? first.extFields['recallHandle'] : undefined);
   }
   await group.pass(1_000);
   t.deepEqual([await group.bodies('T', 0), await group.bodies('T', 2)], [[], ['first']]);

@@ -1,4 +1,4 @@
-import { CommandError, endWait } from '@ledgermq/admin';
+import { cancelByKey, CommandError, endWait, execute, UsageError } from '@ledgermq/admin';
 import {
   Gaps,
   concurrently,
@@ -7,11 +7,11 @@ import {
   type Administration,
 } from '@ledgermq/client/internal';
 import { countText } from '@ledgermq/platform';
-import { limitOption } from '../options/common-options.ts';
+import { limitOption, topicOption } from '../options/common-options.ts';
 import { warn } from '../screen/output.ts';
-import { printResults } from '../screen/results.ts';
+import { printOutcome, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';
-import { runQuietly } from '../tasks/task.ts';
+import { quietObserver, runQuietly } from '../tasks/task.ts';
 import type { ClusterCommand, ClusterOptions, ConfirmOptions } from './cluster-command.ts';
 
 interface TimerRow {
@@ -20,6 +20,11 @@ interface TimerRow {
   readonly topic: string;
   readonly retryOf: string | null;
   readonly keys: readonly string[];
+}
+
+interface CancelOptions extends ConfirmOptions {
+  readonly topic?: string;
+  readonly deduplicationKey?: string;
 }
 
 const COLUMNS: readonly Column<TimerRow>[] = [
@@ -41,17 +46,38 @@ export function addTimers(program: ClusterCommand): void {
     .addOption(limitOption(20, 'messages'))
     .examples('ledgermq timers list --limit 100')
     .administer(list);
-  for (const action of ['deliver', 'cancel'] as const) {
-    const command = timers
-      .command(action)
-      .description(action === 'deliver' ? 'deliver one now' : 'drop one, so that it is never delivered')
-      .argument('<id>', 'from the list')
-      .examples(`ledgermq timers ${action} 7F00000100002A9F00000000000001F4`);
-    if (action === 'cancel') command.confirms();
-    command.administer((admin, id: string, options: ConfirmOptions) =>
-      runQuietly(endWait(admin, `timers ${action}`, id), options),
+  timers
+    .command('deliver')
+    .description('deliver one now')
+    .argument('<id>', 'from the list')
+    .examples('ledgermq timers deliver 7F00000100002A9F00000000000001F4')
+    .administer((admin, id: string, options: ClusterOptions) =>
+      runQuietly(endWait(admin, 'timers deliver', id), options),
     );
-  }
+  timers
+    .command('cancel')
+    .description('drop one, so that it is never delivered')
+    .argument('[id]', 'from the list')
+    .addOption(topicOption('with --deduplication-key, in place of the id: the topic of the message'))
+    .option('--deduplication-key <key>', 'the key with which the message was sent')
+    .examples(
+      'ledgermq timers cancel 7F00000100002A9F00000000000001F4',
+      'ledgermq timers cancel --topic reminders --deduplication-key order-8',
+    )
+    .confirms()
+    .administer(cancel);
+}
+
+async function cancel(admin: Administration, id: string | undefined, options: CancelOptions): Promise<void> {
+  const { topic, deduplicationKey: key } = options;
+  if (id !== undefined && topic === undefined && key === undefined)
+    return runQuietly(endWait(admin, 'timers cancel', id), options);
+  if (id !== undefined || topic === undefined || key === undefined)
+    throw new UsageError('give either an id, or both --topic and --deduplication-key');
+  const task = await execute(cancelByKey(admin, topic, key), quietObserver(options));
+  const { fields, sentence } = await task.result();
+  if (task.facts.outcome !== 'recalled') throw new CommandError(sentence);
+  printOutcome(options, fields, sentence);
 }
 
 async function list(

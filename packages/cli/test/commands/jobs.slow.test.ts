@@ -105,3 +105,13 @@ test.serial('a schedule is set, sends, and is paused, shown and deleted', async 
   t.is(gone.code, 1);
   t.regex(gone.stderr, /ticks has no schedule tick/);
 });
+
+test.serial('a delayed message is cancelled by its key, and one that was delivered is not', async (t) => {
+  await run('send jobs later --deduplication-key later-7 --delay 1h');
+  const cancel = 'timers cancel --yes --topic jobs --deduplication-key';
+  t.like((await run(`${cancel} later-7 --json`)).json, [{ topic: 'jobs', outcome: 'recalled' }]);
+  const late = await run(`${cancel} refund-7`);
+  t.is(late.code, 1);
+  t.regex(late.stderr, /has been delivered/);
+  t.like(await run('timers cancel --topic jobs'), { code: 2 });
+});

@@ -14,11 +14,13 @@ import {
   readOptionalText,
   readText,
   RequestCode,
+  RecallByKey,
   ResponseCode,
   sendResponseFields,
   type ExtFields,
   type RecallHandle,
 } from '@ledgermq/protocol';
+import type { RecalledByKey } from '../../service/delay/keyed-timers.ts';
 import { passReplyOn } from '../../service/send/replies.ts';
 import { answering } from '../request/reply.ts';
 import type { SentBack, StoredAgain } from '../../service/send/send-back.ts';
@@ -72,6 +74,14 @@ export function messageProcessors({ service, group, brokerAddr, clock }: Process
     },
     RECALL_MESSAGE({ extFields }, context) {
       const topic = readText(extFields, 'topic');
+      const key = readOptionalText(extFields, RecallByKey.KEY);
+      if (key !== null) {
+        const settle = answering<RecalledByKey>(context, ({ outcome }) => ({
+          extFields: { [RecallByKey.OUTCOME]: outcome },
+        }));
+        perform(service.keyedTimers.recall(topic, key), settle);
+        return;
+      }
       const handle = readHandle(readText(extFields, 'recallHandle'));
       const fault = faultOf(handle, topic, group.brokerName);
       if (handle === null || fault !== null) {
@@ -124,7 +134,7 @@ function readHandle(text: string): RecallHandle | null {
 }
 
 function faultOf(handle: RecallHandle | null, topic: string, brokerName: string): string | null {
-  if (handle === null) return 'recall handle is invalid';
+  if (handle === null) return RecallByKey.HANDLE_INVALID;
   if (handle.topic !== topic) return 'recall failed, topic not match';
   return handle.brokerName === brokerName ? null : 'recall failed, broker service not available';
 }

@@ -9,6 +9,8 @@ import {
   type SendHeader,
 } from '@ledgermq/protocol';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
+import { perform } from '../../service/common/operation.ts';
+import type { Duplicates } from '../../service/send/duplicates.ts';
 import type { BatchResult, SendOperation, SendResult } from '../../service/send/send-operation.ts';
 import type { SentMessage, StoredMessage } from '../../service/send/sent-message.ts';
 import type { ReplicationStatus } from '../../replica/group-port.ts';
@@ -25,14 +27,22 @@ const CODES: Readonly<Record<ReplicationStatus, number>> = {
   'flush-slave-timeout': ResponseCode.FLUSH_SLAVE_TIMEOUT,
 };
 
+interface SendMessageParts {
+  readonly sends: SendOperation;
+  readonly duplicates: Duplicates;
+  readonly counters: MessageCounters;
+}
+
 /** SEND_MESSAGE (10), SEND_MESSAGE_V2 (310) and SEND_BATCH_MESSAGE (320). */
 export class SendMessageProcessor {
   readonly #sends: SendOperation;
+  readonly #duplicates: Duplicates;
   readonly #brokerName: string;
   readonly #counters: MessageCounters;
 
-  constructor(sends: SendOperation, brokerName: string, counters: MessageCounters) {
+  constructor({ sends, duplicates, counters }: SendMessageParts, brokerName: string) {
     this.#sends = sends;
+    this.#duplicates = duplicates;
     this.#brokerName = brokerName;
     this.#counters = counters;
   }
@@ -44,16 +54,36 @@ export class SendMessageProcessor {
       const batch = { bytes: body.length, messages: () => decodeBatch(body) };
       this.#sends.sendBatch(message, batch, context, (result) => {
         this.#count(result, context);
-        answerBatch(result, context);
+        const hasDuplicate = result.type === 'stored' && result.messages.some(({ keyKnown }) => keyKnown);
+        if (hasDuplicate && this.#duplicates.concerns(message, body))
+          this.#complete(message, result.messages, context, () => answerBatch(result, context));
+        else answerBatch(result, context);
       });
     } else {
       this.#sends.send(message, body, context, (result) => {
         this.#count(result, context);
-        if (result.type === 'stored' && result.recallDue !== null)
-          answerRecallable(result, result.recallDue, header.topic, this.#brokerName, context);
-        else answerOne(result, context);
+        if (result.type === 'stored' && result.keyKnown === true && this.#duplicates.concerns(message, null))
+          this.#complete(message, [result], context, () => this.#answer(result, header.topic, context));
+        else this.#answer(result, header.topic, context);
       });
     }
+  }
+
+  #answer(result: SendResult, topic: string, context: RequestContext): void {
+    if (result.type === 'stored' && result.recall !== null)
+      answerRecallable(result, result.recall, topic, this.#brokerName, context);
+    else answerOne(result, context);
+  }
+
+  #complete(
+    message: SentMessage,
+    stored: readonly StoredMessage[],
+    context: RequestContext,
+    then: () => void,
+  ): void {
+    perform<void>(this.#duplicates.complete(message, stored, context), (refusal) =>
+      refusal === undefined ? then() : answer(context, refusal),
+    );
   }
 
   /** A send that is passed on to another master is counted there. */
@@ -88,12 +118,12 @@ function answerOne(result: SendResult, context: RequestContext): void {
 
 function answerRecallable(
   { messageId, queueId, queueOffset, uniqKey, physicalOffset, replication, keyKnown }: StoredMessage,
-  timestamp: number,
+  { uniqKey: id, due: timestamp }: NonNullable<StoredMessage['recall']>,
   topic: string,
   brokerName: string,
   context: RequestContext,
 ): void {
-  const handle = encodeRecallHandle({ topic, brokerName, timestamp, messageId: uniqKey, physicalOffset });
+  const handle = encodeRecallHandle({ topic, brokerName, timestamp, messageId: id, physicalOffset });
   const reply = { msgId: messageId, queueId, queueOffset, transactionId: uniqKey };
   const details = encodeSendDetails({ queueIds: null, duplicates: keyKnown === null ? null : [keyKnown] });
   context.respond(CODES[replication], { extFields: { ...details, ...sendResponseFields(reply, handle) } });

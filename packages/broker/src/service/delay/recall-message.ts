@@ -17,7 +17,7 @@ export interface RecalledMessage {
   readonly topic: string;
   /** The client's id of the message. */
   readonly uniqKey: string;
-  /** See `StoredMessage.recallDue`. */
+  /** See `StoredDelay.recallDue`. */
   readonly due: number;
   /**
    * Log address at which it was first stored; it may have been relocated since (see `Relocation`). Null for all

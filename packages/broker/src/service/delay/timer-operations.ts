@@ -82,10 +82,16 @@ export class TimerOperations {
       stated === null ? 0 : Number(properties.toString('latin1', stated.at, stated.at + stated.bytes));
     if (timers.has({ due: guess, address })) return { due: guess, address };
     // Only the index knows the due time of a delay level, and of a message that has moved.
-    let found: TimerPlace | null = null;
-    yield* this.#visitAll((due, at) => {
-      if (at === address) found = { due, address };
-      return found === null;
+    return (yield* this.timersAt(new Set([address])))[0] ?? null;
+  }
+
+  /** The timers of the messages that still wait at these log addresses. It may visit all timers. */
+  *timersAt(addresses: Pick<ReadonlySet<number>, 'has' | 'size'>): Operation<TimerPlace[]> {
+    const found: TimerPlace[] = [];
+    if (addresses.size === 0) return found;
+    yield* this.#visitAll((due, address) => {
+      if (addresses.has(address)) found.push({ due, address });
+      return found.length < addresses.size;
     });
     return found;
   }

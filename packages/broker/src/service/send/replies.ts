@@ -51,7 +51,8 @@ export function passReplyOn(
   const reply = { ...header, properties: properties.toString() };
   const fields = encodePushReplyHeader({ reply, bornHost, storeHost, storeTimestamp });
   const fail = (text: string): Refusal => refused('failed', `the requester <${clientId}> ${text}`);
-  return deliver(ports, clientId, createRequest(RequestCode.PUSH_REPLY_MESSAGE_TO_CLIENT, fields, body)).then(
+  const request = createRequest(RequestCode.PUSH_REPLY_MESSAGE_TO_CLIENT, fields, body);
+  return pushToRequester(ports, clientId, request).then(
     (answer) => {
       if (answer === null) return fail('is not connected to this broker');
       const { code, remark } = answer;
@@ -62,8 +63,8 @@ export function passReplyOn(
 }
 
 /** Resolves to the requester's response; to null if it is not connected to any replica. */
-function deliver(
-  { requesters, replicas }: ReplyPorts,
+export function pushToRequester(
+  { requesters, replicas }: Omit<ReplyPorts, 'clock'>,
   clientId: string,
   request: RemotingCommand,
 ): Promise<RemotingCommand | null> {

@@ -33,8 +33,8 @@ export class StoredMessage {
   readonly queueOffset: number;
   /** The id assigned by the client, or by the broker if the client assigned none. */
   readonly uniqKey: string;
-  /** See `StoredDelay`; null for a message that is delivered at once. */
-  readonly recallDue: number | null;
+  /** What its recall handle says, or that of the first message with its key; null if there is none. See `StoredDelay`. */
+  recall: { readonly uniqKey: string; readonly due: number } | null;
   /** Log address. */
   readonly physicalOffset: number;
   readonly #storeHost: HostAddress;
@@ -46,7 +46,8 @@ export class StoredMessage {
     delay: StoredDelay | null = null,
   ) {
     this.queueId = delay?.queueId ?? outcome.queueId;
-    this.recallDue = delay?.recallDue ?? null;
+    const due = delay?.recallDue ?? null;
+    this.recall = due === null ? null : { uniqKey, due };
     this.queueOffset = outcome.queueOffset;
     this.uniqKey = uniqKey;
     this.#storeHost = storeHost;

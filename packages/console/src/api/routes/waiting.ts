@@ -1,13 +1,21 @@
-import { endWait, type WaitEnding } from '@ledgermq/admin';
+import { cancelByKey, endWait, type WaitEnding } from '@ledgermq/admin';
 import { ledgermq, mapConcurrently, retriedGroupOf, type StoredMessage } from '@ledgermq/client/internal';
 import { DUE_WITHIN_MS, MessageProperty, TIMERS_LISTED_MAX } from '@ledgermq/protocol';
 import { LIMIT } from '../messages/newest-page.ts';
-import { summaryOf } from '../messages/summary.ts';
-import { perform } from '../perform.ts';
+import { flagsOf, summaryOf } from '../messages/summary.ts';
+import { perform, responseOf, taskOf } from '../perform.ts';
 import { route, type Call, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { MessagePath } from '../schemas/messages.ts';
-import { Timers, TimersQuery, Transactions, TransactionsQuery, WaitEnded } from '../schemas/waiting.ts';
+import {
+  KeyCancelled,
+  TimerKey,
+  Timers,
+  TimersQuery,
+  Transactions,
+  TransactionsQuery,
+  WaitEnded,
+} from '../schemas/waiting.ts';
 
 const MESSAGES_AT_ONCE = 8;
 
@@ -88,6 +96,24 @@ export const waitingRoutes: readonly Route[] = [
   }),
   endingRoute('timers deliver', 'deliverTimer', 'Deliver a delayed message or a retry now'),
   endingRoute('timers cancel', 'cancelTimer', 'Drop a delayed message or a retry'),
+  route({
+    method: 'POST',
+    path: '/timers/cancel',
+    id: 'cancelTimersByKey',
+    summary: 'Drop the delayed messages of a topic that have a deduplication key; may be repeated',
+    query: ChangeQuery,
+    body: TimerKey,
+    answer: KeyCancelled,
+    async handle(call) {
+      const { topic, deduplicationKey: key } = call.body;
+      const task = await taskOf(call, cancelByKey(call.caller.admin, topic, key));
+      return {
+        ...responseOf(call, task),
+        ...(task.facts.outcome !== null && { effect: (await task.result()).sentence }),
+        command: ledgermq('timers', 'cancel', ...flagsOf({ topic, 'deduplication-key': key })),
+      };
+    },
+  }),
   endingRoute('transactions commit', 'commitTransaction', 'Deliver a half message'),
   endingRoute('transactions rollback', 'rollBackTransaction', 'Drop a half message'),
   endingRoute(

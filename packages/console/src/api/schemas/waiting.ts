@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox';
-import { answer, CHANGE, count, input, nullable, text, time } from './common.ts';
+import { answer, CHANGE, count, input, nullable, text, time, TopicName } from './common.ts';
 import { CURSOR, next, SUMMARY } from './messages.ts';
 
 export const TimersQuery = input(CURSOR);
@@ -55,3 +55,19 @@ export type Transactions = Static<typeof Transactions>;
 
 export const WaitEnded = answer('WaitEnded', { ...CHANGE, msgId: Type.String(), topic: Type.String() });
 export type WaitEnded = Static<typeof WaitEnded>;
+
+export const TimerKey = input({
+  topic: TopicName,
+  deduplicationKey: Type.String({ description: 'With which it was sent.', minLength: 1, maxLength: 1_024 }),
+});
+
+export const KeyCancelled = answer('KeyCancelled', {
+  ...CHANGE,
+  topic: Type.String(),
+  outcome: nullable(
+    Type.Enum(['recalled', 'delivered', 'not-found'], {
+      description: 'What became of the latest message with the key; null in a dry run.',
+    }),
+  ),
+});
+export type KeyCancelled = Static<typeof KeyCancelled>;
