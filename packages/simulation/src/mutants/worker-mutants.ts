@@ -192,7 +192,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'new-messages-pass-the-backlog',
     breaks: 'a member that returns gets a new message of a key before its old ones',
     module: service('receive/queue-view'),
-    find: 'this.mover.positionOf(rules.filter)',
+    find: 'this.mover.positionOf(this.filterOf(plan))',
     replace: 'Infinity',
     expectedCheckers: ['key-overtaken'],
   },

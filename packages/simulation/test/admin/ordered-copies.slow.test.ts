@@ -49,3 +49,24 @@ test('workers with two filters get replayed and new messages of a key in order, 
     }
     await shop.until('no lag is left', async () => (await shop.admin.lag('billing')).lag === 0);
   }));
+
+test('explain knows that a copy waits behind a failing one of its key', (t) =>
+  Shop.run(async (shop) => {
+    let calls = 0;
+    const worker = shop.worker('billing');
+    worker.subscribe('payments', { order: 'key' }, () =>
+      (calls += 1) > 2 ? { retryAfter: 600_000 } : undefined,
+    );
+    await worker.start();
+    const message = { topic: 'payments', body: 'payment', shardingKey: 'customer' };
+    await shop.producer.send(message);
+    const { msgId } = await shop.producer.send(message);
+    await shop.until('both are done', () => calls === 2);
+    await shop.sleep(1_000);
+    await shop.admin.replay('billing', 'payments', { from: 'start' });
+    await shop.sleep(5_000);
+    t.is(calls, 3);
+    const { state, answer } = await shop.admin.explain(msgId, 'billing', { topic: 'payments' });
+    t.is(state, 'not-reached');
+    t.regex(answer, /which has the same key and is not acknowledged/);
+  }));

@@ -89,7 +89,8 @@ export function isCopyFrom(topic: string, records: Buffer, at: number): boolean 
   return (propertyOf(records, at, RETRY_TOPIC) ?? topic) === topic;
 }
 
-function isReplayed(records: Buffer, at: number): boolean {
+/** Whether a message of a retry topic is neither a retry nor a resent dead letter. */
+export function isReplayed(records: Buffer, at: number): boolean {
   return propertyOf(records, at, LETTER_ID) === null && readRecord(records, at).reconsumeTimes === 0;
 }
 

@@ -14,9 +14,11 @@ import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { TimerOperations } from '../delay/timer-operations.ts';
+import { isReplayed } from '../filter/copy-filters.ts';
 import type { FilterExpression, MessageFilters } from '../filter/message-filters.ts';
 import type { KeyHolds } from '../keys/key-holds.ts';
-import { hashOf, tagCursorOf } from '../keys/key-cache.ts';
+import { copyKeyOf } from '../keys/copy-keys.ts';
+import { shardingKeyOf, tagCursorOf } from '../keys/key-cache.ts';
 import { queueHolders, type QueueHolderParts } from '../sessions/queue-holders.ts';
 import type { FoundCopy } from './find-copies.ts';
 import { higherPriorities } from './higher-priorities.ts';
@@ -74,8 +76,10 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
     ...(isSetAside && { setAside: true }),
     served: wasServed(parts, group, copy),
     ...jumpsOf(parts, group, copy),
-    // Retries have passed the filter before.
-    ...(copy.place === 'topic' ? filtersOf(parts, group, copy) : { filters: [], filtersComplete: true }),
+    // No filter skips a retry or a resent dead letter.
+    ...(copy.place === 'topic' || isReplayed(copy.record, 0)
+      ? filtersOf(parts, group, copy)
+      : { filters: [], filtersComplete: true }),
   };
 }
 
@@ -129,12 +133,11 @@ function leaseOf(
  */
 function awaitedBy(
   leased: LeasedQueue,
-  { place, properties, record, message: { queueOffset } }: FoundCopy,
+  { place, record, message: { queueOffset } }: FoundCopy,
 ): number | null {
   const { rows, cursors } = leased;
   if (cursors.tagCount > 0 && cursors.spans(tagCursorOf(record, 0), queueOffset)) return queueOffset;
-  const shardingKey = place === 'topic' ? properties.get(MessageProperty.SHARDING_KEY) : undefined;
-  const key = shardingKey === undefined ? null : hashOf(shardingKey);
+  const key = (place === 'topic' ? shardingKeyOf : copyKeyOf)(record, 0) || null;
   const cursor = key === null ? undefined : cursors.get(key);
   const own = rows.find(queueOffset);
   const isPassedOver =
@@ -170,8 +173,14 @@ function jumpsOf(
 function filtersOf(
   { context: { replica }, filters, clients, leases }: ReadingParts,
   group: string,
-  { record, message: { topic, queueId, queueOffset, storeTimestamp } }: FoundCopy,
+  {
+    place,
+    properties,
+    record,
+    message: { topic: storedIn, queueId, queueOffset, storeTimestamp },
+  }: FoundCopy,
 ): Pick<QueueReading, 'filters' | 'filtersComplete'> {
+  const topic = (place === 'retry' ? properties.get(MessageProperty.RETRY_TOPIC) : undefined) ?? storedIn;
   const used = filters.used.of(group, topic);
   const expressions: FilterExpression[] = used.filters.filter(
     ({ usedAt }) => usedAt + FILTER_LASTS_MS >= storeTimestamp,
@@ -189,12 +198,13 @@ function filtersOf(
     ? []
     : interests.map(({ expressionType, expression }) => ({ type: expressionType, text: expression }));
   const withKeeping = (verdict: FilterVerdict): FilterVerdict =>
-    verdict.accepts && leases.filterCovers({ group, topic, queueId }, verdict.expression, queueOffset)
+    verdict.accepts &&
+    leases.filterCovers({ group, topic: storedIn, queueId }, verdict.expression, queueOffset)
       ? { ...verdict, keeps: true }
       : verdict;
   if (expressions.length + live.length === 0 && subscription !== undefined)
     expressions.push({ type: subscription.expressionType, text: subscription.subString });
-  const [entry] = replica.queues.entries(topic, queueId, queueOffset, 1);
+  const [entry] = replica.queues.entries(storedIn, queueId, queueOffset, 1);
   const verdictOf = (expression: FilterExpression): FilterVerdict[] => {
     const found = filters.ofExpression(expression);
     if (found.type === 'refused' || entry === undefined) return [];
