@@ -69,6 +69,7 @@ async function administer(run: Run, namesrvAddr: string): Promise<void> {
     await run('dlq list', 'billing');
     await run('dlq show', `billing ${msgId}`);
     await run('messages show', `${msgId} -t orders`);
+    await run('timeline', '7');
     await run('messages explain', `${msgId} -t orders -g billing`);
     await until(async () => (await run('lag', 'billing --queues')) > 0, 'the group has offsets');
     await run('groups list');

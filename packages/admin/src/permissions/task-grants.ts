@@ -22,6 +22,7 @@ export const TASK_GRANTS: Readonly<Record<string, Grants>> = {
   'messages list': { 'Topic:T': 'Sub,Get' },
   'messages show': READ_TOPIC,
   'messages explain': READ_GROUP,
+  timeline: READ_GROUP,
   'topics show': READ_TOPIC,
   'topics create': { 'Topic:T': 'Create' },
   'topics update': { 'Topic:T': 'Get,Create' },

@@ -95,6 +95,7 @@ test.serial('the grants suffice for topics, groups and dead letters', async (t) 
   await run(t, 'topics show', 'T');
   await run(t, 'tail', 'T --from-start --count 1');
   await run(t, 'messages list', 'T');
+  await run(t, 'timeline', 'none -t T');
   t.like(await run(t, 'messages show', id), [{ body: 'first' }]);
   t.like(await run(t, 'messages explain', id), [{ topic: 'T', group: 'G' }]);
   t.like(await run(t, 'groups replay', 'G -t T --from start --yes'), [{ replayed: 0 }]);
