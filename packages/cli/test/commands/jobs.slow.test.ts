@@ -107,6 +107,7 @@ test.serial('a schedule is set, sends, and is paused, shown and deleted', async 
 });
 
 test.serial('a delayed message is cancelled by its key, and one that was delivered is not', async (t) => {
+  await run('topics update jobs --deduplication-window 1h --yes');
   await run('send jobs later --deduplication-key later-7 --delay 1h');
   const cancel = 'timers cancel --yes --topic jobs --deduplication-key';
   t.like((await run(`${cancel} later-7 --json`)).json, [{ topic: 'jobs', outcome: 'recalled' }]);
