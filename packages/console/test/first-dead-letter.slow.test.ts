@@ -32,8 +32,14 @@ test('consumers of dead letters that start before the first one get it', async (
 
   await api.ok('POST /topics', { topic: 'jobs', queues: 1 });
   await api.ok('POST /topics/jobs/messages', { body: 'letter' });
+  const settle = 'POST /groups/failing/topics/jobs/settle';
+  const throttled = (await receive('failing', 'jobs', 20_000)).map(({ receipt }) => receipt);
+  const throttledAt = performance.now();
+  await api.ok(settle, { receipts: throttled, action: 'throttle', ms: 300 });
   const receipts = (await receive('failing', 'jobs', 20_000)).map(({ receipt }) => receipt);
-  await api.ok('POST /groups/failing/topics/jobs/settle', { receipts, action: 'dead-letter' });
+  t.true(performance.now() - throttledAt >= 290);
+  for (let i = 0; i < 2; i += 1)
+    t.like(await api.ok(settle, { receipts, action: 'dead-letter' }), { results: ['dead-letter'] });
   t.like(await waiting, [{ body: 'letter' }]);
   const [letter] = await simple.receive({ max: 1, timeout: 20_000 });
   t.is(letter?.body.toString(), 'letter');

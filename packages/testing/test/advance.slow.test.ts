@@ -309,7 +309,7 @@ test.serial('advance moves through the pause of a throttle, whose outputs are dr
   await using collector = await collecting('receipts', receipts).start();
   await using worker = new Worker('throttled', { ...optionsOf(mq), concurrency: 1, maxReconsumeTimes: 0 });
   worker.subscribe('throttled', ({ body }, { emit }) => {
-    emit({ topic: 'receipts', body: `${body} in call ${calls.push(String(body))}` });
+    emit({ topic: 'receipts', body: `${String(body)} in call ${calls.push(String(body))}` });
     return calls.length === 1 ? { throttleFor: 30 * MINUTE } : null;
   });
   await worker.start();

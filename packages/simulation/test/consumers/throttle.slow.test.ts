@@ -1,6 +1,7 @@
+import { createAdmin, createProducer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { Applications, TOPIC } from './applications.ts';
-import { lagOf, Team, withSimpleConsumer } from './lease-programs.ts';
+import { GROUP, lagOf, Team, withSimpleConsumer } from './lease-programs.ts';
 
 const NO_RETRY = { maxReconsumeTimes: 0, order: 'key' } as const;
 
@@ -108,4 +109,46 @@ test.serial('a SimpleConsumer throttles its group, for a second if it has no usa
       await Promise.all(again.map((message) => message.ack()));
     });
   }),
+);
+
+test.serial('explain names the pause, for the throttled message and for those behind it', (t) =>
+  Applications.run(1, async (apps) => {
+    const team = new Team(apps);
+    await team.add(() => ({ throttleFor: 60_000 }), { ...NO_RETRY, concurrency: 1 });
+    await apps.start(({ options, ports, sleep }) => {
+      const [producer, admin] = [createProducer('shop', options, ports), createAdmin(options, ports)];
+      const start = async (): Promise<void> => {
+        for (const message of charges(2, 2)) {
+          const { msgId } = await producer.send(message);
+          await sleep(500);
+          t.regex((await admin.explain(msgId, GROUP, { topic: TOPIC })).answer, /has throttled the group/);
+        }
+      };
+      return { start, stop: () => Promise.all([producer.shutdown(), admin.shutdown()]) };
+    });
+    t.is(team.calls.length, 1);
+  }),
+);
+
+test.serial('each dead letter has its event, although the master dies before its answer arrives', (t) =>
+  Applications.run(
+    1,
+    async (apps) => {
+      const team = new Team(apps);
+      await apps.sendAll(charges(10, 10));
+      const host = await team.add((_, { sleep }) => sleep(500).then(() => ({ retryAfter: 0 })), NO_RETRY);
+      let events = 0;
+      team.workers[0]?.on('dead-letter', () => (events += 1));
+      await team.until(10);
+      const master = apps.master();
+      apps.holdPackets(master, host);
+      await apps.pass(700);
+      t.is(events, 0);
+      master.kill('kill');
+      await apps.pass(8_000);
+      t.deepEqual([team.calls.length, events], [10, 10]);
+    },
+    3,
+    { groups: 1 },
+  ),
 );
