@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Discard, Message, Resend, ResendResult } from '../../data/api.ts';
+import type { Discard, DiscardResult, Message, Resend, ResendResult } from '../../data/api.ts';
+import type { Outcome } from '../../data/http.ts';
 import { locate } from '../../data/route.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { BodyEditor } from '../../parts/body-editor.tsx';
@@ -8,7 +9,7 @@ import { ChangeButton, ChangeDialog } from '../../parts/change.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
 import { Choices, Field } from '../../parts/fields.tsx';
 import { Figure } from '../../parts/layout.tsx';
-import { number } from '../../text/format.ts';
+import { countOf, number } from '../../text/format.ts';
 import { isEditable, isText, MaskHint } from '../messages/body.tsx';
 
 interface Selected {
@@ -19,6 +20,8 @@ interface Selected {
   readonly what: string;
 }
 
+const NO_LETTER = 'No such letter is stored any more';
+
 function Counts({ resent, resentBefore }: ResendResult): VNode {
   return (
     <dl class="figures">
@@ -26,6 +29,16 @@ function Counts({ resent, resentBefore }: ResendResult): VNode {
       <Figure label="Left out: resent before" value={number(resentBefore)} />
     </dl>
   );
+}
+
+function noResend({ resent, resentBefore }: ResendResult): Outcome | undefined {
+  if (resent > 0) return undefined;
+  const text = resentBefore === 0 ? NO_LETTER : `${countOf(resentBefore, 'letter')} had been resent before`;
+  return { tone: 'warning', title: 'Nothing was resent', text };
+}
+
+function noDiscard({ discarded }: DiscardResult): Outcome | undefined {
+  return discarded > 0 ? undefined : { tone: 'warning', title: 'Nothing was discarded', text: NO_LETTER };
 }
 
 function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: () => void }): VNode {
@@ -47,6 +60,7 @@ function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: (
       confirm="Resend"
       change={{ method: 'POST', path: locate(['dead-letters', group, 'resend']), body }}
       details={Counts}
+      outcome={noResend}
       onClose={onClose}
     >
       {original !== undefined && isText(original) && isEditable(original) && (
@@ -89,12 +103,13 @@ export function LetterActions({
       <DialogButton label={`Resend${all}`} name={`Resend ${what}`} small={small}>
         {(close) => <ResendDialog {...selected} onClose={close} />}
       </DialogButton>
-      <ChangeButton
+      <ChangeButton<DiscardResult>
         label={`Discard${all}`}
         title={`Discard ${what}`}
         confirm="Discard for good"
         small={small}
         destructive
+        outcome={noDiscard}
         change={{
           method: 'POST',
           path: locate(['dead-letters', group, 'discard']),
