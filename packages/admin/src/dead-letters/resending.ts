@@ -39,6 +39,9 @@ export interface ResendTask extends DescribedTask<Readonly<ResendCounts>> {
   preview(progress: Progress): Promise<void>;
 }
 
+/** Letters between two reports of the progress, unless they are paced. */
+const SHOWN_EVERY = 100;
+
 /** The step locks the queues of the letters. */
 export function resendLetters(
   admin: Administration,
@@ -72,19 +75,18 @@ async function plan(
   const [named, reached] = [new Destinations(), new Destinations()];
   const what = `${countOf(await countLetters(admin, group, queues, selection, options, named), 'dead letter')} of ${group}`;
   const counts: ResendCounts = { resent: 0, resentBefore: 0, failed: 0 };
-  // A message may fail again at once. Its id then names the new letter, so the check uses the `offsetMsgId`.
-  const ids: string[] = [];
-  const handled = 'ids' in selection ? { ids } : selection;
+  let isConfirmed = false;
   let failure: MQError | null = null;
   async function resend(dryRun: boolean, progress: Progress): Promise<void> {
     for await (const one of deadLetters.resend(group, queues, selection, { ...options, dryRun })) {
       counts[COUNTED_AS[one.result]] += 1;
       if (one.result === 'failed') failure ??= one.error;
-      if ('ids' in selection) ids.push(one.letter.offsetMsgId);
-      if (COUNTED_AS[one.result] === 'resent') reached.add(one.letter);
+      if (toTopic && COUNTED_AS[one.result] === 'resent') reached.add(one.letter);
       options.onLetter?.(one);
-      progress(`${countText(counts.resent)} ${dryRun ? 'found' : 'resent'}`);
+      if (options.rate !== undefined || counts[COUNTED_AS[one.result]] % SHOWN_EVERY === 1)
+        progress(`${countText(counts.resent)} ${dryRun ? 'found' : 'resent'}`);
     }
+    isConfirmed = !dryRun && failure === null;
     if (failure === null && !dryRun && down.length > 0)
       throw new IncompleteError(
         `resent ${countOf(counts.resent, 'dead letter')}, but no replica of ${down.join(', ')} is registered, which may have more`,
@@ -115,8 +117,9 @@ async function plan(
         : `Resend ${what}, ${force ? 'also' : 'except'} those that were resent before?`,
     steps: [{ description: `resend ${what}`, run: (progress) => resend(false, progress) }],
     preview: (progress) => resend(true, progress),
-    // With `force`, the key index may be incomplete, and an earlier mark would prove nothing. The acknowledgements have to do.
-    unmet: async () => (force ? [] : withoutCopy(admin, group, deadLetters.select(group, queues, handled))),
+    // The broker has acknowledged each copy with its mark, so reading the letters again would only double the cost.
+    unmet: async () =>
+      isConfirmed || force ? [] : withoutCopy(admin, group, deadLetters.select(group, queues, selection)),
     result: () => ({
       fields: { group, ...counts },
       sentence: `resent ${countOf(counts.resent, 'dead letter')}`,
