@@ -385,7 +385,7 @@ test.serial(
       t.is((await receive(group, 'tagged', { tags, waitMs: 20_000 })).length, 1);
       const longer = await api.ask(`POST /groups/${group}/topics/tagged/receive`, { tags: tags + letter });
       t.is(longer.status, 400);
-      t.regex(longer.json.detail, /body.tags .*65,?536/);
+      t.regex(longer.json.detail, /field tags .*65,?536/);
     }
     for (const tags of ['😀'.repeat(65_000), '\u0001'.repeat(43_000)]) {
       const { status, json } = await api.ask('POST /groups/latin/topics/tagged/receive', { tags });
