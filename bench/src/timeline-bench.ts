@@ -37,7 +37,7 @@ export async function benchTimeline(directory: string, messages: number): Promis
       emit({ topic: 'reminders', body, delayTimeMs: 3_600_000 });
     });
     await using audit = new Worker('audit', options).subscribe('orders', () => undefined);
-    await using bank = new Worker('bank', options).subscribe('payments', () => {
+    await using bank = new Worker('bank', { ...options, logger: false }).subscribe('payments', () => {
       throw new UnrecoverableError('no such card');
     });
     await Promise.all([checkout, audit, bank].map((worker) => worker.start()));
