@@ -143,6 +143,14 @@ test('a dead letter is resent once, to its group only', async (t) => {
     (await cluster.run(['messages', 'explain', '8', '-t', 'invoices', '-g', 'billing'])).stdout,
     /8 is not the id of a message[^]* ledgermq messages list invoices --key 8$/m,
   );
+  await cluster.run(['send', 'invoices', '--keys', 'k', '--delay', '1h', 'reminder']);
+  t.regex((await cluster.run(['messages', 'list', 'invoices', '--key', 'k'])).stdout, / delayed +reminder$/m);
+  const story = await cluster.run(['timeline', 'k', '-t', 'invoices']);
+  t.regex(
+    story.stdout,
+    new RegExp(`invoices  ${msgId}\\n.*\\n  billing: dead-letter\\n[^]* pending timer \\w+, due .*\\n$`),
+  );
+  t.regex((await cluster.run(['timeline', 'k', '--limit', '1'])).stderr, /add --cursor \S+/);
   t.like(await cluster.run(['dlq', 'resend', 'billing', msgId]), { code: 0 });
   t.regex(
     (await cluster.run(['changes', '--search', 'billing'])).stdout,

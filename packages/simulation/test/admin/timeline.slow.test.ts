@@ -31,15 +31,15 @@ test.serial('a timeline follows a key through steps, retries, a dead letter and 
     await admin.ensureTopic('mail', { oneBrokerGroup: false });
     const workers = {
       checkout: shop.worker('checkout').subscribe('orders', ({ body }, { emit }) => {
-        emit({ topic: 'reminders', body: `remind ${body}`, delayTimeMs: HOUR_MS });
-        emit({ topic: 'payments', body: `pay ${body}` });
+        emit({ topic: 'reminders', body: `remind ${String(body)}`, delayTimeMs: HOUR_MS });
+        emit({ topic: 'payments', body: `pay ${String(body)}` });
       }),
       audit: shop.worker('audit').subscribe('orders', () => Promise.reject(new Error('ledger closed'))),
       bank: shop.worker('bank').subscribe('payments', ({ body, properties }, { emit }) => {
         if (String(body) === 'pay 7') throw new UnrecoverableError('no such card');
         // It has a sharding key in a topic of several broker groups, so it is not atomic.
         const input = { LEDGERMQ_INPUT: properties.get('LEDGERMQ_INPUT') ?? 'none' };
-        emit({ topic: 'mail', body: `mail ${body}`, shardingKey: 'customer', properties: input });
+        emit({ topic: 'mail', body: `mail ${String(body)}`, shardingKey: 'customer', properties: input });
       }),
     };
     for (const worker of Object.values(workers)) await worker.start();
