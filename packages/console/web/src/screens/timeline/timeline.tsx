@@ -55,7 +55,7 @@ function GroupEntry({
         )}
         {resent && correction === null && <Badge tone="info">resent</Badge>}
         {replayed && <Badge tone="info">replayed</Badge>}
-        {deadLetterId !== null && <LetterButtons group={group} id={deadLetterId} />}
+        {deadLetterId !== null && <LetterButtons group={group} id={deadLetterId} name={row.keys[0] ?? of} />}
         {row.hasKey && REPLAYABLE.has(state) && (
           <DialogButton small label="Replay" name={`Replay ${of} of ${row.topic} to ${group}`}>
             {(close) => <ReplayDialog group={group} topics={[row.topic]} messageKey={of} onClose={close} />}
@@ -86,10 +86,10 @@ function MessageEntry({
         {tags !== null && <Badge tone="neutral">{tags}</Badge>}
         {state !== 'stored' && <StateBadge state={state} />}
         {emittedBy !== null && (
-          <span class="muted">
+          <p class="muted">
             emitted from{' '}
             <a href={href(['messages', input?.id ?? emittedBy])}>{input?.topic ?? 'its input'}</a>
-          </span>
+          </p>
         )}
         {timer !== null && (
           <>
