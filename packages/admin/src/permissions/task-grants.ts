@@ -46,6 +46,7 @@ export const TASK_GRANTS: Readonly<Record<string, Grants>> = {
   'dlq delete --resent': { ...READ_GROUP, 'Topic:%DLQ%G': 'Sub,Get,Delete' },
   'timers deliver': { 'Topic:T': 'Get,Update' },
   'timers cancel': { 'Topic:T': 'Get,Update' },
+  'timers cancel --deduplication-key': SEND,
   'schedules list T': READ_TOPIC,
   'schedules show': READ_TOPIC,
   'schedules set': SEND,

@@ -123,6 +123,7 @@ test.serial('the grants suffice for timers and transactions', async (t) => {
     const [timer] = await run(t, 'timers list');
     await run(t, task, `${String(timer?.['id'])} ${task === 'timers cancel' ? '--yes' : ''}`);
   }
+  await run(t, 'timers cancel --deduplication-key', 'unsent --topic T --yes', [1]);
   const undecided = (): 'UNKNOW' => 'UNKNOW';
   await using producer = new TransactionMQProducer(
     'bank',

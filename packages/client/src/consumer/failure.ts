@@ -70,11 +70,13 @@ function throttleIn(result: {
     return failureOfError(
       new TypeError('the handler returned both retryAfter and throttleFor; return one of them'),
     );
-  if (typeof throttleFor === 'string')
-    return failureOfError(new TypeError('the handler returned throttleFor as text; return a number of ms'));
+  if (!isTime) {
+    const what = typeof throttleFor === 'string' ? 'as text' : 'without a time';
+    return failureOfError(new TypeError(`the handler returned throttleFor ${what}; return a number of ms`));
+  }
   return {
     error: null,
-    retryAfterMs: throttleMsOf(isTime ? throttleFor : null),
+    retryAfterMs: throttleMsOf(throttleFor),
     final: false,
     throttles: true,
   };

@@ -66,13 +66,13 @@ test('rows, lists of results and other objects mean success', (t) => {
 });
 
 test('throttleFor gives a pause from 1 ms to an hour, and a second without a usable time', (t) => {
-  const pauses = [0.2, 1_500, Infinity, 0, -5, Number.NaN, null, undefined].map((throttleFor) =>
+  const pauses = [0.2, 1_500, Infinity, 0, -5, Number.NaN].map((throttleFor) =>
     failureOfResult({ throttleFor, retryAfter: undefined }),
   );
   t.true(pauses.every((failure) => failure?.throttles === true));
   t.deepEqual(
     pauses.map((failure) => failure?.retryAfterMs),
-    [1, 1_500, 3_600_000, 1_000, 1_000, 1_000, 1_000, 1_000],
+    [1, 1_500, 3_600_000, 1_000, 1_000, 1_000],
   );
   t.deepEqual(failureOfResult({ throttleFor: undefined, retryAfter: 5 }), failureOfResult({ retryAfter: 5 }));
   t.is(failureOfResult({ id: 7, throttleFor: null }), null);
@@ -80,6 +80,7 @@ test('throttleFor gives a pause from 1 ms to an hour, and a second without a usa
 
 test('a throttle that is misspelt, ambiguous or from a consumer that pulls is a failed attempt that says why', (t) => {
   const cases: [result: unknown, why: RegExp][] = [
+    [{ throttleFor: undefined }, /without a time/],
     [{ throttleFor: '30' }, /as text/],
     [{ throttleFor: 5, retryAfter: 5 }, /both/],
     [{ throttleForMs: 5 }, /return \{ throttleFor \}/],

@@ -1,3 +1,5 @@
+import { MessageSelector, type Consumer } from '@ledgermq/client';
+import { createPushConsumer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { Shop } from './grown-topic.ts';
 
@@ -70,3 +72,38 @@ test('explain knows that a copy waits behind a failing one of its key', (t) =>
     t.is(state, 'not-reached');
     t.regex(answer, /which has the same key and is not acknowledged/);
   }));
+
+for (const repair of ['replay', 'resend']) {
+  test(`consumers that pull get no copy of a ${repair} that only another member wants`, (t) =>
+    Shop.run(async (shop) => {
+      const got: string[] = [];
+      const start = async (name: string, tags: string): Promise<Consumer> => {
+        const { options, client } = shop.session;
+        const consumer = createPushConsumer('billing', { ...options, maxReconsumeTimes: 0 }, client);
+        consumer.subscribe('payments', MessageSelector.bySql(`TAGS IN (${tags})`), (message) => {
+          got.push(`${name} ${message.tags}`);
+          return name === 'first' && repair === 'resend' ? 'RECONSUME_LATER' : undefined;
+        });
+        await consumer.start();
+        return consumer;
+      };
+      const both = `'refund', 'mail'`;
+      await shop.send('payments', 4, (at) => ({ tags: at % 2 === 0 ? 'refund' : 'mail' }));
+      const first = await start('first', both);
+      await shop.until('all are finished', async () => (await shop.admin.lag('billing')).lag === 0);
+      await first.shutdown();
+      got.length = 0;
+
+      const differing = [await start('refund', `'refund'`), await start('mail', `'mail'`)];
+      await shop.sleep(5_000);
+      if (repair === 'replay') await shop.admin.replay('billing', 'payments', { from: 'start' });
+      else await shop.admin.resendDeadLetters('billing', { all: true });
+      await shop.sleep(20_000);
+      t.deepEqual(got, []);
+
+      await start('new', both);
+      for (const consumer of differing) await consumer.shutdown();
+      await shop.sleep(60_000);
+      t.deepEqual(got.toSorted(), ['new mail', 'new mail', 'new refund', 'new refund']);
+    }));
+}

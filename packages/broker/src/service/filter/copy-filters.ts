@@ -84,6 +84,25 @@ export function withoutReplays(
   };
 }
 
+/** Accepts the resent and replayed copies that the filter of their topic accepts. Retries are left out, as is a topic without a filter. */
+export function freshCopies(byTopic: ReadonlyMap<string, MessageFilter>): MessageFilter {
+  const filters = [...byTopic.values()];
+  return {
+    needsRecord: true,
+    mayMatch: () => true,
+    matches(records, at, bytes) {
+      const filter = byTopic.get(propertyOf(records, at, RETRY_TOPIC) ?? '');
+      const isFresh = readRecord(records, at).reconsumeTimes === 0;
+      return isFresh && filter !== undefined && accepts(filter, records, at, bytes);
+    },
+    get work() {
+      return filters.reduce((sum, { work }) => sum + work, 0);
+    },
+    costly: true,
+    bytes: 0,
+  };
+}
+
 /** Whether a message of a retry topic names this topic, or none. */
 export function isCopyFrom(topic: string, records: Buffer, at: number): boolean {
   return (propertyOf(records, at, RETRY_TOPIC) ?? topic) === topic;

@@ -14,7 +14,7 @@ import { refused, type Refusal } from '../common/refusal.ts';
 import type { GroupPort, MessageFilter, SubscriptionGroupView } from '../../replica/group-port.ts';
 import { withoutConsumedLetters } from './consumed-letters.ts';
 import { contestedFilter } from './contested-messages.ts';
-import { withoutReplays } from './copy-filters.ts';
+import { freshCopies, withoutReplays } from './copy-filters.ts';
 import { FilterCache } from './filter-cache.ts';
 import type { MissingMembers } from './missing-members.ts';
 import { SqlExpressionError } from './sql/sql-expression.ts';
@@ -43,6 +43,8 @@ export interface FilterExpression {
 /** A null `filter` accepts all messages. */
 export type FilterFound = { readonly type: 'filter'; readonly filter: MessageFilter | null } | Refusal;
 
+/** The version of no member's subscription. */
+const NO_VERSION = -1;
 const EVERY_MESSAGE: FilterFound = Object.freeze({ type: 'filter', filter: null });
 
 /** Creates the filters for the messages that consumers request. */
@@ -89,6 +91,7 @@ export class MessageFilters {
    * @param filter the one that `find` has returned
    */
   contested(wanted: WantedMessages, filter: MessageFilter | null): MessageFilter | null {
+    if (isOwnRetryTopic(wanted)) return this.#contestedCopies(wanted);
     const group = this.#clients.consumerGroup(wanted.group);
     const variants = group?.pulled.variantsIn(wanted.topic) ?? [];
     if (group === undefined || variants.length === 0 || (variants.length === 1 && filter === null))
@@ -105,6 +108,18 @@ export class MessageFilters {
       isArriving ? [null] : [...present, ...this.#filtersOf(lost)],
       isKnown ? [filter] : [filter, ...present],
     );
+  }
+
+  /** A pull of the retry topic does not tell what its member wants of other topics, so it passes only the copies on which all agree. */
+  #contestedCopies(wanted: WantedMessages): MessageFilter | null {
+    const byTopic = new Map<string, MessageFilter>();
+    for (const [topic, latest] of this.#clients.consumerGroup(wanted.group)?.subscriptions ?? []) {
+      if (isRetryTopic(topic)) continue;
+      const [own = null] = this.#filtersOf([latest]);
+      const filter = this.contested({ ...wanted, topic, expression: null, subVersion: NO_VERSION }, own);
+      if (filter !== null) byTopic.set(topic, filter);
+    }
+    return byTopic.size === 0 ? null : freshCopies(byTopic);
   }
 
   #notedDifferences(group: string): number {

@@ -148,7 +148,9 @@ function consumed(queued: Queued, maySeek: boolean): Verdict {
       ? ''
       : copy.resent
         ? ' after it was resent'
-        : ` after ${countOf(copy.failures, 'failed attempt')}`;
+        : copy.failures === 0
+          ? ' again'
+          : ` after ${countOf(copy.failures, 'failed attempt')}`;
   return { state: 'handled', answer: `${group} has handled it${after}.`, attempt, doubts };
 }
 

@@ -11,7 +11,7 @@ const PAUSES_MAX = 10_000;
 const REMEMBERED_MS = 3_600_000;
 /** The throttled messages of one pair that are remembered at most. Further ones do not yield. */
 const MESSAGES_MAX = 1_024;
-/** A message that is still throttled after this time yields. It then does so for this time, or that of its pause, ms. */
+/** A message that is still throttled after this time yields. It then does so for this time, or that of its pause if others succeed, ms. */
 const YIELD_MS = 60_000;
 /** The interval at which rounds look whether others still use the turn of a message that yields, ms. */
 const YIELD_CHECK_MS = 50;
@@ -112,7 +112,8 @@ export class Throttles {
     }
     known.count += 1;
     if (now - known.since < YIELD_MS) return;
-    known.yieldsUntil = pause.until + Math.max(YIELD_MS, ms);
+    // If nothing has got through since the last pause, the service is away, and the message must not pay for that.
+    known.yieldsUntil = pause.until + Math.max(YIELD_MS, pause.fruitless > 1 ? 0 : ms);
     pause.yieldsUntil = Math.max(pause.yieldsUntil, known.yieldsUntil);
   }
 
