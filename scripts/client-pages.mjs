@@ -44,9 +44,12 @@ const HEADINGS = {
   GroupLimits: 'Limits of a consumer group',
   ScheduleOptions: 'ensureSchedule',
   ExplainOptions: 'explain',
+  TimelineOptions: 'timeline',
+  DeadLetterResendOptions: 'resendDeadLetters',
+  CorrectionOptions: 'correctDeadLetter',
   ReplayOptions: 'replay',
   ResetOptions: 'resetOffsets',
-  DryRunOptions: 'deleteTopic',
+  DryRunOptions: 'deleteTopic and deleteDeadLetters',
 };
 
 const read = (path) => readFileSync(join(ROOT, path), 'utf8');

@@ -103,7 +103,7 @@ export interface ExplainOptions {
  */
 export type ResetPosition = 'start' | 'begin' | 'end' | Date | number | (string & {});
 
-/** Options of `deleteTopic`. */
+/** Options of `deleteTopic` and `deleteDeadLetters`. */
 export interface DryRunOptions {
   /** Changes nothing, and returns what the call would do. Default false. */
   readonly dryRun?: boolean | undefined;
