@@ -128,3 +128,14 @@ test('after its first record is deleted, a timer is found by its key, and a dupl
   t.deepEqual(await recall(group, 'k'), ['recalled']);
   t.is((await group.served.cluster.leader()).live.timers.size, 0);
 });
+
+test('the response has the time at which the latest message was sent, not that of a delivery', async (t) => {
+  const group = await JobGroup.start(SHORT);
+  await group.done(timer('first', 'k', 100));
+  await group.pass(5_000);
+  const sentAt = group.now;
+  await group.done(timer('second', 'k', 3_000));
+  await group.pass(5_000);
+  const storedAt = Number((await group.done(byKey('k'))).extFields[RecallByKey.STORED_AT]);
+  t.true(storedAt >= sentAt && storedAt < sentAt + 1_000, `${storedAt - sentAt} ms after the send`);
+});

@@ -61,15 +61,16 @@ export async function recallByKey(ports: RecallPorts, key: CheckedKey): Promise<
       throw new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'rejected' });
     }
     const writable = brokersIn(route?.publishQueues);
-    // The latest message is in the group that takes sends, if that has any.
+    // Of equal store times, that of a group that takes sends counts.
     const brokers = [...writable.union(brokersIn(route?.subscribeQueues))];
-    const outcomes = await Promise.all(brokers.map((brokerName) => recallAt(ports, brokerName, key)));
+    const answers = await Promise.all(brokers.map((brokerName) => recallAt(ports, brokerName, key)));
     if (absent.size > 0) throw groupsDown(key.topic, [...absent.keys()]);
-    const movedFrom = brokers.filter((name, at) => outcomes[at] === 'moved' && !left.has(name));
+    const movedFrom = brokers.filter((name, at) => answers[at]?.outcome === 'moved' && !left.has(name));
     // The group that has taken the message over may have been asked before it did.
     for (const name of movedFrom) left.add(name);
-    if (movedFrom.length === 0)
-      return outcomes.find((one) => one === 'recalled' || one === 'delivered') ?? 'not-found';
+    if (movedFrom.length > 0) continue;
+    const newestFirst = answers.sort((a, b) => b.storedAt - a.storedAt).map(({ outcome }) => outcome);
+    return newestFirst.find((one) => one === 'recalled' || one === 'delivered') ?? 'not-found';
   }
 }
 
@@ -88,7 +89,7 @@ async function recallAt(
   { requests, limits }: RecallPorts,
   brokerName: string,
   { topic, deduplicationKey }: CheckedKey,
-): Promise<KeyRecallOutcome> {
+): Promise<{ readonly outcome: KeyRecallOutcome; readonly storedAt: number }> {
   const fields = { topic, recallHandle: RecallByKey.HANDLE, [RecallByKey.KEY]: deduplicationKey };
   const command = createRequest(RequestCode.RECALL_MESSAGE, { ...fields, bname: brokerName });
   const response = await requests.request(brokerName, command, limits);
@@ -99,7 +100,8 @@ async function recallAt(
   }
   if (responseCode === ResponseCode.SYSTEM_BUSY)
     throw new MQBrokerException(remark ?? `${brokerName} is busy`, { outcome: 'unavailable', responseCode });
-  return readRecallOutcome(requireSuccess(response).extFields);
+  const { extFields } = requireSuccess(response);
+  return { outcome: readRecallOutcome(extFields), storedAt: Number(extFields[RecallByKey.STORED_AT] ?? 0) };
 }
 
 function brokersIn(queues: readonly MessageQueue[] = []): Set<string> {

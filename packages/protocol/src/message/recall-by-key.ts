@@ -8,8 +8,10 @@ export const RecallByKey = {
   /** Stands in for the handle, so that a broker without this feature refuses the request with `HANDLE_INVALID`. */
   HANDLE: 'by-key',
   HANDLE_INVALID: 'recall handle is invalid',
-  /** The field of the response. */
+  /** The fields of the response. */
   OUTCOME: 'outcome',
+  /** When the message that the outcome describes was first stored, in ms since 1970; 0 if there is none. */
+  STORED_AT: 'storedAt',
 } as const;
 
 const OUTCOMES = ['recalled', 'delivered', 'not-found', 'moved'] as const;

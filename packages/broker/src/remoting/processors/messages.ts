@@ -76,8 +76,8 @@ export function messageProcessors({ service, group, brokerAddr, clock }: Process
       const topic = readText(extFields, 'topic');
       const key = readOptionalText(extFields, RecallByKey.KEY);
       if (key !== null) {
-        const settle = answering<RecalledByKey>(context, ({ outcome }) => ({
-          extFields: { [RecallByKey.OUTCOME]: outcome },
+        const settle = answering<RecalledByKey>(context, ({ outcome, storedAt }) => ({
+          extFields: { [RecallByKey.OUTCOME]: outcome, [RecallByKey.STORED_AT]: String(storedAt) },
         }));
         perform(service.keyedTimers.recall(topic, key), settle);
         return;

@@ -25,6 +25,8 @@ import { HELD, type TimerOperations } from './timer-operations.ts';
 export interface RecalledByKey {
   readonly type: 'recalled-by-key';
   readonly outcome: KeyRecallOutcome;
+  /** The store time of the oldest record of that message; 0 if there is none. */
+  readonly storedAt: number;
 }
 
 /** A stored record of a message with a deduplication key. */
@@ -34,6 +36,7 @@ export interface KeyedCopy {
   readonly firstAddress: number;
   readonly uniqKey: string;
   readonly bornTimestamp: number;
+  readonly storeTimestamp: number;
   /** Whether it is stored in the topic itself, and not as a delayed message. */
   readonly isDelivered: boolean;
   /** The due time that it states, by the group clock. Null for a delay level, and out of date if it is from another broker group. */
@@ -88,7 +91,7 @@ export class KeyedTimers {
       const fresh = copies.filter(({ isDelivered, address }) => !isDelivered && !ended.has(address));
       // The entry that ends a wait stores the next copy. Only a search that begins afterwards is sure to find that.
       if (fresh.length === 0 && searches > 0)
-        return gap ?? { type: 'recalled-by-key', outcome: this.#outcomeOf(copies) };
+        return gap ?? { type: 'recalled-by-key', ...this.#fateOf(copies) };
       const waiting = yield* this.#timersOf(fresh, copies);
       if (waiting.some(([, { due }]) => due >= HELD)) return MOVING;
       const outcomes = yield* all(
@@ -111,24 +114,22 @@ export class KeyedTimers {
   }
 
   /** None of the copies may wait any more. */
-  #outcomeOf(copies: readonly KeyedCopy[]): KeyRecallOutcome {
+  #fateOf(copies: readonly KeyedCopy[]): Omit<RecalledByKey, 'type'> {
     const { timers, tables } = this.#context.replica;
-    const sentLast = copies.reduce(
-      (last, one) => (one.isDelivered ? last : Math.max(last, one.firstAddress)),
-      -1,
-    );
+    const delayed = copies.filter(({ isDelivered }) => !isDelivered);
+    const sentLast = delayed.reduce((last, one) => Math.max(last, one.firstAddress), -1);
     const delivered = copies.filter(({ isDelivered, address }) => isDelivered && address > sentLast);
-    if (sentLast < 0) return delivered.length > 0 ? 'delivered' : 'not-found';
-    if (timers.wasRecalled(recallKeyOf(sentLast))) {
-      // A message that was sent since without a delay is the later one. An earlier message may have been delivered since too.
-      const waited = new Set(copies.filter(({ isDelivered }) => !isDelivered).map(identityOf));
-      return delivered.some((one) => one.due === null && !waited.has(identityOf(one)))
-        ? 'delivered'
-        : 'recalled';
-    }
-    if (delivered.length > 0) return 'delivered';
+    const waited = new Set(delayed.map(identityOf));
+    // A message that was sent since without a delay is the later one. An earlier message may have been delivered since too.
+    const later = delivered.find((one) => sentLast < 0 || (one.due === null && !waited.has(identityOf(one))));
+    const latest = later ?? delayed.findLast(({ firstAddress }) => firstAddress === sentLast);
+    if (latest === undefined) return { outcome: 'not-found', storedAt: 0 };
+    const storedAt = latest.storeTimestamp;
+    if (later !== undefined) return { outcome: 'delivered', storedAt };
+    if (timers.wasRecalled(recallKeyOf(sentLast))) return { outcome: 'recalled', storedAt };
+    if (delivered.length > 0) return { outcome: 'delivered', storedAt };
     // The receipt of the recall is forgotten. A delivery would have left a record that is newer than the one that was found.
-    return tables.retirement.wasClosed ? 'moved' : 'recalled';
+    return { outcome: tables.retirement.wasClosed ? 'moved' : 'recalled', storedAt };
   }
 
   /** Those of `wanted` that still wait. Only a copy whose fate is not known otherwise costs a pass over the timers. */
@@ -190,13 +191,14 @@ export class KeyedTimers {
 }
 
 export function keyedCopyOf(message: MessageRecord): KeyedCopy {
-  const { topic, physicalOffset: address, bornTimestamp } = message;
+  const { topic, physicalOffset: address, bornTimestamp, storeTimestamp } = message;
   const isLevel = topic === SystemTopic.SCHEDULE;
   return {
     address,
     firstAddress: firstAddressOf(message),
     uniqKey: propertyOf(message, MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX),
     bornTimestamp,
+    storeTimestamp,
     isDelivered: !isLevel && topic !== SystemTopic.TIMER,
     due: isLevel ? null : wholeNumber(propertyOf(message, MessageProperty.TIMER_OUT_MS)),
   };
