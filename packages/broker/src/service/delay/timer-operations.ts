@@ -74,15 +74,20 @@ export class TimerOperations {
   }
 
   /** The timer of a delayed message; null if it no longer waits at this address. */
-  *timerOf({ topic, properties, physicalOffset: address }: MessageRecord): Operation<TimerPlace | null> {
+  *timerOf(message: MessageRecord): Operation<TimerPlace | null> {
+    return (
+      this.statedTimerOf(message) ?? (yield* this.timersAt(new Set([message.physicalOffset])))[0] ?? null
+    );
+  }
+
+  /** The timer at the due time that the record states. Only `timersAt` finds that of a delay level, or of a message that has moved. */
+  statedTimerOf({ topic, properties, physicalOffset: address }: MessageRecord): TimerPlace | null {
     const { timers } = this.#context.replica;
     const stated =
       topic === SystemTopic.TIMER ? findProperty(properties, 0, properties.length, TIMER_OUT_MS) : null;
     const guess =
       stated === null ? 0 : Number(properties.toString('latin1', stated.at, stated.at + stated.bytes));
-    if (timers.has({ due: guess, address })) return { due: guess, address };
-    // Only the index knows the due time of a delay level, and of a message that has moved.
-    return (yield* this.timersAt(new Set([address])))[0] ?? null;
+    return timers.has({ due: guess, address }) ? { due: guess, address } : null;
   }
 
   /** The timers of the messages that still wait at these log addresses. It may visit all timers. */

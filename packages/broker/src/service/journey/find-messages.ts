@@ -53,14 +53,15 @@ export function* findMessages(
   };
   const found = yield* waitFor<KeyScanResult | null>((done) => replica.keys.scan(lookup, done));
   if (found === null) return refused('failed', 'the key index is not available');
-  const hits = [];
-  for (const hit of found.hits) {
-    const message = readRecord(hit.record, 0);
+  const copies = found.hits
+    .map((hit) => ({ hit, message: readRecord(hit.record, 0) }))
     // A relocated message is in the index with each of its copies.
-    if (hit.address !== message.physicalOffset && message.physicalOffset >= replica.logRange().start)
-      continue;
-    if (!withoutEnded || !(yield* hasEnded(parts, message))) hits.push(hit);
-  }
+    .filter(
+      ({ hit, message: { physicalOffset: at } }) => hit.address === at || at < replica.logRange().start,
+    );
+  const messages = copies.map(({ message }) => message);
+  const ended = yield* endedAmong(parts, withoutEnded ? messages : []);
+  const hits = copies.filter(({ message }) => !ended.has(message.physicalOffset)).map(({ hit }) => hit);
   return { type: 'messages', hits, next: found.next, gap: found.gap === null ? null : GAPS[found.gap] };
 }
 
@@ -108,11 +109,19 @@ function originOf(message: MessageRecord): string {
   );
 }
 
-function* hasEnded(parts: JourneyParts, message: MessageRecord): Operation<boolean> {
-  if (!isWaitingTopic(message.topic)) return false;
-  const isHalf = message.topic === SystemTopic.HALF || message.topic === SystemTopic.CHECK_MAX_TIME;
-  const wait = yield* waitOf(parts, { place: isHalf ? 'half' : 'delayed', message });
-  return wait?.state !== 'due' && wait?.state !== 'undecided';
+/** The log addresses of those that have waited and no longer do. They share one pass over the timers. */
+function* endedAmong(parts: JourneyParts, messages: readonly MessageRecord[]): Operation<Set<number>> {
+  const { timers } = parts;
+  const [ended, doubtful] = [new Set<number>(), new Set<number>()];
+  for (const message of messages.filter(({ topic }) => isWaitingTopic(topic))) {
+    const { topic, physicalOffset: address } = message;
+    if (topic === SystemTopic.HALF || topic === SystemTopic.CHECK_MAX_TIME) {
+      if ((yield* waitOf(parts, { place: 'half', message }))?.state !== 'undecided') ended.add(address);
+    } else if (timers.wasRecalled(message)) ended.add(address);
+    else if (timers.statedTimerOf(message) === null) doubtful.add(address);
+  }
+  for (const { address } of yield* timers.timersAt(doubtful)) doubtful.delete(address);
+  return ended.union(doubtful);
 }
 
 function namesOf({ topics }: GroupPort): string[] {
