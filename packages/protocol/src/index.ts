@@ -156,6 +156,7 @@ export {
   decodeQueryMessageHeader,
   encodeQueryMessageHeader,
   encodeQueryMessageResponseHeader,
+  KEY_INDEX_BUILDING,
 } from './headers/admin/query-message.ts';
 export {
   decodeConsumeStats,

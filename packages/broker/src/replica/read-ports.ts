@@ -144,6 +144,8 @@ export interface KeyLookupResult {
   /** Store time and log address of the last indexed message. */
   readonly lastTimestamp: number;
   readonly lastPhysicalOffset: number;
+  /** The index is too far behind the log to catch up for this search, so messages may be missing. Default: false. */
+  readonly isBuilding?: boolean;
 }
 
 /** A search in all topics, for a word in KEYS, a sharding key or a deduplication key. It also finds messages that wait. */

@@ -10,6 +10,7 @@ import {
   encodeOffsetHeader,
   encodeQueryMessageResponseHeader,
   encodeTimestampHeader,
+  KEY_INDEX_BUILDING,
   readOffset,
   ResponseCode,
   SEARCH_AGO_MS,
@@ -167,6 +168,7 @@ function queryReply(found: KeyLookupResult | null): Reply {
     indexLastUpdatePhyoffset: found.lastPhysicalOffset,
   });
   if (found.records.length > 0) return { extFields, body: Buffer.concat(found.records) };
+  if (found.isBuilding === true) return refused('failed', KEY_INDEX_BUILDING);
   const remark = 'can not find message, maybe time range not correct';
   return { code: ResponseCode.QUERY_NOT_FOUND, extFields, remark };
 }

@@ -30,21 +30,29 @@ type Indexer = ScanPorts['indexer'] & Pick<KeyIndexer, 'last'>;
 class SearchQueue {
   #searching = 0;
   readonly #waiting: (() => void)[] = [];
+  readonly #clock: TurnClock;
+
+  constructor(clock: TurnClock) {
+    this.#clock = clock;
+  }
 
   run<Found>(
     search: (end: (found: Found | null) => void) => void,
     done: (found: Found | null) => void,
   ): void {
     const begin = (): void => {
-      this.#searching += 1;
       search((found) => {
-        this.#searching -= 1;
-        this.#waiting.shift()?.();
+        // The next one takes over the place. It begins in another iteration, because each search may use up one.
+        const next = this.#waiting.shift();
+        if (next === undefined) this.#searching -= 1;
+        else this.#clock.immediate(next);
         done(found);
       });
     };
-    if (this.#searching < SEARCHES_MAX) begin();
-    else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(begin);
+    if (this.#searching < SEARCHES_MAX) {
+      this.#searching += 1;
+      begin();
+    } else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(begin);
     else done(null);
   }
 }
@@ -55,9 +63,9 @@ export class IndexedKeyReader implements KeyReader {
   readonly #records: Pick<RecordReader, 'readRecord'> & Pick<QueueReader, 'fetch'>;
   readonly #clock: TurnClock;
   readonly #keys: RecordKeys = new RecordKeys();
-  readonly #searches: SearchQueue = new SearchQueue();
+  readonly #searches: SearchQueue;
   /** Apart from the others, so that the scans of a frequent key do not delay them. */
-  readonly #scans: SearchQueue = new SearchQueue();
+  readonly #scans: SearchQueue;
 
   constructor(
     indexer: Indexer,
@@ -67,10 +75,16 @@ export class IndexedKeyReader implements KeyReader {
     this.#indexer = indexer;
     this.#records = records;
     this.#clock = clock;
+    this.#searches = new SearchQueue(clock);
+    this.#scans = new SearchQueue(clock);
   }
 
   findByKey(lookup: KeyLookup, done: Done): void {
-    this.#searches.run((end: Done) => this.#indexer.catchUp(() => this.#look(new Search(lookup), end)), done);
+    const search = (end: Done): void =>
+      this.#indexer.catchUp((isCurrent) =>
+        this.#look(new Search(lookup), (found) => end(found && { ...found, isBuilding: !isCurrent })),
+      );
+    this.#searches.run(search, done);
   }
 
   scan(lookup: KeyScanLookup, done: (found: KeyScanResult | null) => void): void {

@@ -62,3 +62,13 @@ test('a replica that is not the master forwards a query', (t) => {
   t.is(fixture.master.forwarded[0]?.command.code, 12);
   t.deepEqual(fixture.group.lookups, []);
 });
+
+test('an incomplete index returns what it has, but does not say that there is nothing', (t) => {
+  const fixture = new ServerFixture();
+  const result = { records: [], lastTimestamp: 0, lastPhysicalOffset: 0, isBuilding: true };
+  fixture.group.lookupResult = result;
+  const { code, remark } = fixture.ask(12, encodeQueryMessageHeader(header));
+  t.deepEqual([code, remark], [1, 'the key index is still being built; try again later']);
+  fixture.group.lookupResult = { ...result, records: [recordOf({ topic: 'T', uniqKey: 'a' })] };
+  t.is(fixture.ask(12, encodeQueryMessageHeader(header)).code, 0);
+});

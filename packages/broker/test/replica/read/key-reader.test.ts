@@ -43,6 +43,7 @@ function record(address: number, keys: string, bodyBytes: number): Buffer {
 function fixture(
   messages: readonly (readonly [keys: string, bodyBytes: number])[],
   pauses = false,
+  isCurrent = true,
 ): {
   readonly clock: ManualClock;
   readonly warm: Set<number>;
@@ -61,7 +62,7 @@ function fixture(
     last: { timestamp: 5, address: stored.length - 1 },
     identity: null,
     isTrimmed: false,
-    catchUp: (ready: (isCurrent: boolean) => void): void => ready(true),
+    catchUp: (ready: (isCurrent: boolean) => void): void => ready(isCurrent),
     beginSearch: (query: Omit<KeySearch['query'], 'startAddress'>): KeySearch => ({
       query: { ...query, startAddress: 0 },
       accept: () => false,
@@ -176,4 +177,19 @@ test('a search that pauses after a fetch misses no message that is evicted meanw
     clock.endTurn();
   }
   t.deepEqual(addressesOf(result.found), [0, 1, 2]);
+});
+
+test('a result says whether the index has failed to catch up', (t) => {
+  for (const isCurrent of [true, false])
+    t.is(fixture([], false, isCurrent).find().found?.isBuilding, !isCurrent);
+});
+
+test('waiting searches begin a few in each event-loop iteration', (t) => {
+  const { clock, find } = fixture([['k', 10]]);
+  const results = Array.from({ length: 1_000 }, () => find());
+  const ended = (): number => results.filter(({ found }) => found !== undefined).length;
+  clock.step(1);
+  t.true(ended() <= 24, `${ended()} have ended`);
+  clock.endTurn();
+  t.is(ended(), 1_000);
 });

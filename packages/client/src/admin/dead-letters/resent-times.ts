@@ -16,7 +16,7 @@ import { concurrently } from '../concurrently.ts';
 import { notPossible, refusalBy } from '../errors.ts';
 import { batchesOf } from '../messages/batches.ts';
 import { lacksMarks } from '../messages/copy-requests.ts';
-import { FOUND_MAX, type Messages } from '../messages/messages.ts';
+import { FOUND_MAX, isIndexBuilding, type Messages } from '../messages/messages.ts';
 import { originTopicOf, type StoredMessage } from '../messages/stored-message.ts';
 
 export interface CheckedLetter {
@@ -114,7 +114,10 @@ export class ResentTimes {
       // All retries of a message have its id, and brokers return only the newest messages.
       for (let end = Number.MAX_SAFE_INTEGER; ;) {
         const query = { topic, key: letter.msgId, uniqueKey: true, begin, end };
-        const found = await this.#messages.findByKey(query, [letter.brokerName]);
+        const found = await this.#messages.findByKey(query, [letter.brokerName]).catch((error: unknown) => {
+          if (this.#indexes === null && isIndexBuilding(error)) return [];
+          throw error;
+        });
         const resent = found.find(
           ({ properties }) => properties.get(DeadLetterResend.LETTER_ID) === letter.offsetMsgId,
         );

@@ -2,6 +2,7 @@ import { listed } from '@ledgermq/platform';
 import {
   encodeQueryMessageHeader,
   joinHostPort,
+  KEY_INDEX_BUILDING,
   normalHostPort,
   parseOffsetMsgId,
   ProtocolError,
@@ -13,7 +14,7 @@ import {
   parseTagExpression,
 } from '@ledgermq/protocol';
 import { AccessDeniedException } from '../../network/access-denied.ts';
-import { asError, badOptions } from '../../errors.ts';
+import { asError, badOptions, MQBrokerException } from '../../errors.ts';
 import { selectedTagFault, type SelectorForms } from '../../message/tag.ts';
 import { Gaps } from '../gaps.ts';
 import type { Brokers, Cluster } from '../cluster.ts';
@@ -94,8 +95,10 @@ export class Messages {
           try {
             return await Array.fromAsync(await this.findByKey({ ...query, topic }, [name]), itemOf);
           } catch (error) {
-            if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;
-            onDenied(error);
+            // What the index has of other topics is still worth having.
+            if (isIndexBuilding(error)) gaps.add({ source: name, reason: error.message });
+            else if (error instanceof AccessDeniedException && error.permission !== null) onDenied(error);
+            else throw error;
             return [];
           }
         }),
@@ -215,4 +218,9 @@ function parsed(id: string): OffsetMsgId | null {
     if (error instanceof ProtocolError) return null;
     throw error;
   }
+}
+
+/** Whether `findByKey` has found nothing at a broker whose key index is incomplete. */
+export function isIndexBuilding(error: unknown): error is MQBrokerException {
+  return error instanceof MQBrokerException && error.message.endsWith(KEY_INDEX_BUILDING);
 }

@@ -10,6 +10,9 @@ import {
 } from '../../value/declared-header.ts';
 import type { ExtFields } from '../../value/field.ts';
 
+/** The remark with which LedgerMQ refuses a query that has found nothing in an incomplete index. */
+export const KEY_INDEX_BUILDING = 'the key index is still being built; try again later';
+
 /** QUERY_MESSAGE (12): messages of a topic by key. */
 export interface QueryMessageHeader {
   readonly topic: string;
