@@ -82,7 +82,7 @@ export interface DispatcherPorts extends SendRequestPorts {
   readonly access: Pick<AccessControl, 'admits' | 'checkMessage' | 'pullWaits'> | null;
   readonly audit: Pick<RequestAudit, 'executing' | 'refusedForwarding'>;
   /** Null while access control is off. */
-  readonly quotas: Pick<UserQuotas, 'admits' | 'send' | 'pauses'> | null;
+  readonly quotas: Pick<UserQuotas, 'admits' | 'send' | 'sendCopies' | 'pauses'> | null;
   readonly clients: Pick<ClientRegistry, 'memberOn' | 'consumerGroup'>;
   readonly requesters: Pick<Requesters, 'sent'>;
   readonly clock: Clock;
@@ -297,6 +297,9 @@ export class Dispatcher {
           this.#send(header as SendHeader, source, bytes, context);
           return;
         }
+        case 'LEDGERMQ_STORE_COPIES':
+          this.#storeCopies(request, commandOf(source), bytes, context);
+          return;
         case 'PULL_MESSAGE':
         case 'LITE_PULL_MESSAGE': {
           const header = scanned ?? decodePullHeader(commandOf(source).extFields);
@@ -451,14 +454,32 @@ export class Dispatcher {
     else this.#submitWithinQuota(request, header, source);
   }
 
-  /** A send counts once: at the master, or if it is one-way at the replica that can pause its connection. */
   #submitWithinQuota(request: SendRequest, header: SendHeader, { body }: RequestSource): void {
     const { quotas, router } = this.#ports;
     const { context, bytes } = request;
     const submit = (): void => router.submit(request);
-    const countsHere = context.clientWaits ? router.mayRunHere('proposals') : context.forwardedFor === null;
-    if (quotas !== null && countsHere) quotas.send({ header, body, bytes, context, submit });
+    if (quotas !== null && this.#countsHere(context)) quotas.send({ header, body, bytes, context, submit });
     else submit();
+  }
+
+  #storeCopies(
+    request: BrokerRequest,
+    command: RemotingCommand,
+    bytes: number,
+    context: RequestContext,
+  ): void {
+    const { quotas, processors } = this.#ports;
+    const { extFields, body } = command;
+    const submit = (): void =>
+      this.#process(request, processors.LEDGERMQ_STORE_COPIES, command, bytes, context);
+    if (quotas !== null && this.#countsHere(context))
+      quotas.sendCopies(extFields['topic'] ?? '', { body, bytes, context, submit });
+    else submit();
+  }
+
+  /** A send counts once: at the master, or if it is one-way at the replica that can pause its connection. */
+  #countsHere({ clientWaits, forwardedFor }: RequestContext): boolean {
+    return clientWaits ? this.#ports.router.mayRunHere('proposals') : forwardedFor === null;
   }
 
   #pull(header: PullHeader, source: RequestSource, bytes: number, context: RequestContext): void {

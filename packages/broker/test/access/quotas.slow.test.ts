@@ -1,7 +1,14 @@
 import test from 'ava';
 import { Buffer } from 'node:buffer';
 import type { Quota } from '@ledgermq/access';
-import { encodeBatch, encodeSendHeaderV2, readRecords, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  encodeBatch,
+  encodeSendHeaderV2,
+  readRecords,
+  RequestCode,
+  STORE_COPIES,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import type { TestClient } from '../conformance/served-cluster.ts';
 import { TransactionClient } from '../conformance/transaction-client.ts';
 import { pullFields, sendHeader } from '../server-fixture.ts';
@@ -143,6 +150,28 @@ test('a batch counts by message, and gets through although it exceeds the quota 
   t.is(await world.send(client), `code ${BUSY}`);
   await served.cluster.pass(1_500);
   t.is(await world.send(client), 'code 0');
+});
+
+test('copies count as sends, unless they go to a retry topic', async (t) => {
+  const world = await worldWith({ messagesInPerSecond: 10 });
+  const { served } = world;
+  await fill(world, 1, 30);
+  const client = world.connect('alice', 'n2');
+  const pull = pullFields({ sysFlag: '4', subscription: '*', queueOffset: '0' });
+  const { body } = await served.answer(client, served.request(client, 11, pull));
+  const places = readRecords(body).map(({ queueOffset, physicalOffset }) => ({
+    queueOffset,
+    physicalOffset,
+  }));
+  for (const [topic, code] of [
+    ['%RETRY%g', 0],
+    ['T', BUSY],
+  ] as const) {
+    const copies = STORE_COPIES.encode({ attempt: topic, letters: { queueId: 0, places, again: false } });
+    const fields = { topic, letterTopic: '%DLQ%g', ...copies };
+    await served.answer(client, served.request(client, RequestCode.LEDGERMQ_STORE_COPIES, fields, body));
+    t.is(await world.send(client), `code ${code}`);
+  }
 });
 
 test('a change of the quota applies at once, also to the sends that wait', async (t) => {

@@ -13,7 +13,7 @@ import {
 } from '@ledgermq/protocol';
 import { ask, done } from './changing-requests.ts';
 import { receive, settle } from './lease-samples.ts';
-import { SmallDisks } from './small-disks.ts';
+import { PER_DISK, SmallDisks } from './small-disks.ts';
 
 /** Everything has expired, and may be deleted at any hour. */
 const AGED = { fileReservedTime: 0, deleteWhen: Array.from({ length: 24 }, (_, hour) => hour) };
@@ -47,4 +47,29 @@ test('a relocated letter keeps its mark, or can still be resent', async (t) => {
   t.deepEqual(await resend(disks, a, 'T'), { obstacles: [{ at: 0, resentAt: times[0] }], ids: [] });
   t.deepEqual((await resend(disks, b, 'T')).obstacles, []);
   t.deepEqual((await resend(disks, c, '%RETRY%g')).obstacles, []);
+});
+
+test('a replay goes only to a retry topic, and stops at the backlog limit', async (t) => {
+  const disks = await SmallDisks.start({ backlogSpaceRatio: 10 });
+  await disks.sendLarge('T', 1);
+  const leased = decodeReceivedMessages(await ask(disks.served, receive()));
+  await done(disks.served, settle(leased.map((one) => ({ ...one, action: 'acknowledge' }))));
+  const [message] = (await disks.pull('T')) as [MessageRecord];
+  const copy = { ...message, queueId: 0, properties: Buffer.from('RETRY_TOPIC\u0001T\u0002') };
+  const body = Buffer.alloc(recordSize(copy));
+  writeRecord(body, 0, copy);
+  const replay = async (topic: string, attempt: number): Promise<string | null> => {
+    const fields = { topic, ...STORE_COPIES.encode({ attempt: String(attempt) }) };
+    const { code, remark } = await ask(disks.served, {
+      code: RequestCode.LEDGERMQ_STORE_COPIES,
+      fields,
+      body,
+    });
+    return code === 0 ? null : remark;
+  };
+  let [stored, refusal]: [number, string | null] = [0, null];
+  while (stored < PER_DISK / 4 && (refusal = await replay('%RETRY%g', stored)) === null) stored += 1;
+  t.true(stored > PER_DISK / 20, `${stored}: ${refusal}`);
+  t.regex(refusal ?? '', /%RETRY%g|retries/);
+  t.regex((await replay('Busy', -1)) ?? '', /only to a retry topic/);
 });

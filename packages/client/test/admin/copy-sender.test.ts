@@ -183,3 +183,17 @@ for (const [name, route, message] of [
     t.deepEqual(cluster.stored, [{ body: 'second', queueId: 2 }]);
   });
 }
+
+test('a request waits for the send quota of its user, but not for ever', async (t) => {
+  for (const [refusals, expected] of [
+    [3, /^stored$/],
+    [Infinity, /over its quota/],
+  ] as const) {
+    const cluster = new FakeCluster();
+    const store = cluster.askBroker.bind(cluster);
+    const refusal = { ...answer(ResponseCode.SYSTEM_BUSY), remark: '[QUOTA]user alice is over its quota' };
+    let asked = 0;
+    cluster.askBroker = (...request) => (asked++ < refusals ? Promise.resolve(refusal) : store(...request));
+    t.regex((await send(senderOf(cluster, { toTopic: true }), letter('a', 'one'))).join(), expected);
+  }
+});

@@ -4,6 +4,7 @@ import {
   countBatch,
   DLQ_TOPIC_PREFIX,
   isRetryTopic,
+  readRecords,
   type BrokerRequest,
   type SendHeader,
 } from '@ledgermq/protocol';
@@ -102,12 +103,19 @@ export class UserQuotas {
       messages: header.batch ? countBatch(body) : 1,
       bytes: body.length + header.properties.length,
     };
-    if (limits.sends.isOpen) {
-      limits.sends.charge(cost.messages, cost.bytes);
+    this.#charge(send, cost, limits);
+  }
+
+  /** As `send`, for the records of LEDGERMQ_STORE_COPIES. */
+  sendCopies(topic: string, send: Omit<ArrivedSend, 'header'>): void {
+    const limits = this.#limits.get(send.context.user?.name ?? '');
+    if (limits === undefined || isRetryTopic(topic)) {
       send.submit();
-    } else {
-      this.#hold(send, cost, limits);
+      return;
     }
+    const copies = readRecords(send.body);
+    const bytes = copies.reduce((sum, { body, properties }) => sum + body.length + properties.length, 0);
+    this.#charge(send, { messages: copies.length, bytes }, limits);
   }
 
   connectionClosed(connection: CallerConnection): void {
@@ -121,8 +129,17 @@ export class UserQuotas {
     for (const limits of this.#limits.values()) limits.stop();
   }
 
+  #charge(send: Omit<ArrivedSend, 'header'>, cost: Cost, limits: UserLimits): void {
+    if (limits.sends.isOpen) {
+      limits.sends.charge(cost.messages, cost.bytes);
+      send.submit();
+    } else {
+      this.#hold(send, cost, limits);
+    }
+  }
+
   /** A one-way send cannot be rejected, so its client is slowed down instead, unless that would affect another user. */
-  #hold(send: ArrivedSend, cost: Cost, limits: UserLimits): void {
+  #hold(send: Omit<ArrivedSend, 'header'>, cost: Cost, limits: UserLimits): void {
     const { context, bytes } = send;
     const { connection, oneway } = context;
     const pauses = oneway && this.#senders.get(connection) === context.user?.name;

@@ -3,6 +3,7 @@ import {
   createOffsetMsgId,
   DeadLetterResend,
   DLQ_TOPIC_PREFIX,
+  isRetryTopic,
   measureRecord,
   MessageProperty,
   readRecord,
@@ -145,16 +146,17 @@ export class CopyOperation {
     return strays;
   }
 
-  /** Resending dead letters is the remedy if they are the backlog. */
-  #targetOf({ topic, letters }: CopyRequest, caller: Caller): SendTarget | Refusal {
+  /** A full retry topic refuses the topics that feed it. Resending dead letters is the remedy if they are the backlog. */
+  #targetOf({ topic, letters, copies }: CopyRequest, caller: Caller): SendTarget | Refusal {
     const { topicCreation: topics, backlogs } = this.#parts;
     if (!this.#context.replica.replication.enoughInSync) return SLAVES_MISSING;
     const isExempt = letters !== undefined || caller.repeated === true;
     const parts = { topics, consumesInOrder: () => false };
-    return (
-      (isExempt ? null : backlogs.refusal(topic)) ??
-      findSendTarget(this.#context, parts, messageOf(topic), caller)
-    );
+    for (const origin of new Set(isExempt ? [] : copies.map(originOf))) {
+      const refusal = backlogs.refusal(origin ?? topic);
+      if (refusal !== null) return refusal;
+    }
+    return findSendTarget(this.#context, parts, messageOf(topic), caller);
   }
 
   #letterQueueOf({ letterTopic, letters }: CopyRequest): Queue | undefined {
@@ -223,9 +225,9 @@ export class CopyOperation {
   }
 }
 
-function faultOf({ letterTopic, letters, copies }: CopyRequest): string | null {
+function faultOf({ topic, letterTopic, letters, copies }: CopyRequest): string | null {
   if (copies.length === 0 || copies.length > COPIES_MAX) return `a request has 1 to ${COPIES_MAX} copies`;
-  if (letters === undefined) return null;
+  if (letters === undefined) return isRetryTopic(topic) ? null : 'a replay goes only to a retry topic';
   if (!letterTopic.startsWith(DLQ_TOPIC_PREFIX))
     return `only messages of ${DLQ_TOPIC_PREFIX} topics are marked`;
   const counts = [letters.places.length, new Set(letters.places.map(({ queueOffset }) => queueOffset)).size];

@@ -28,6 +28,12 @@ export interface CopyRecord {
 }
 
 const TIMEOUT_MS = 10_000;
+/** Each lasts `ELECTION_MS`. One request can use up a small send quota for minutes. */
+const QUOTA_ROUNDS_MAX = 30;
+
+function isOverQuota({ code, remark }: RemotingCommand): boolean {
+  return code === ResponseCode.SYSTEM_BUSY && remark?.startsWith('[QUOTA]') === true;
+}
 
 /** Whether a response comes from RocketMQ, or from a broker group below cluster version 8. These keep no marks of resent letters. */
 export function lacksMarks({ code }: RemotingCommand): boolean {
@@ -62,16 +68,19 @@ export async function storeTogether(
         };
   const body = Buffer.allocUnsafe(copies.reduce((sum, copy) => sum + recordSize(copy.record), 0));
   copies.reduce((at, copy) => at + writeRecord(body, at, copy.record), 0);
-  const answer = await cluster.askBroker(
-    first.brokerName,
-    RequestCode.LEDGERMQ_STORE_COPIES,
-    { topic: record.topic, ...fields },
-    {
-      body,
-      timeoutMs: TIMEOUT_MS + transferMsOf(body.length),
-      retry: throughOutage(ELECTION_MS, ELECTION_MS),
-    },
-  );
+  const ask = (): Promise<RemotingCommand> =>
+    cluster.askBroker(
+      first.brokerName,
+      RequestCode.LEDGERMQ_STORE_COPIES,
+      { topic: record.topic, ...fields },
+      {
+        body,
+        timeoutMs: TIMEOUT_MS + transferMsOf(body.length),
+        retry: throughOutage(ELECTION_MS, ELECTION_MS),
+      },
+    );
+  let answer = await ask();
+  for (let round = 1; round < QUOTA_ROUNDS_MAX && isOverQuota(answer); round += 1) answer = await ask();
   if (lacksMarks(answer)) return null;
   if (answer.code !== ResponseCode.SUCCESS) throw refusalBy(first.brokerName, answer);
   return STORED_COPIES.decode(answer.extFields);
