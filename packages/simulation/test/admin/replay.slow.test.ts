@@ -1,3 +1,4 @@
+import { deleteGroup } from '@ledgermq/admin';
 import type { WorkerHandler } from '@ledgermq/client';
 import { createLitePullConsumer, createPushConsumer } from '@ledgermq/client/ports';
 import test from 'ava';
@@ -228,5 +229,93 @@ test.serial('a consumer that pulls in order gets a replay, and one that polls is
     await poller.shutdown();
     await shop.sleep(2_000);
     await t.throwsAsync(admin.replay('audit', 'orders', { from: 'start' }), refused);
+  }),
+);
+
+const ALL = { group: 'billing', topic: 'orders', from: 'start', to: 'end', key: null } as const;
+
+/** Of the orders 0, 1 and 2, which are a second apart, the group gives up 1 as soon as `isDue` holds. */
+async function failingOrder(shop: Shop, isDue = () => true) {
+  const [handled, times]: [string[], number[]] = [[], []];
+  for (const body of ['0', '1', '2']) {
+    times.push(shop.session.client.clock.now());
+    await shop.producer.send({ topic: 'orders', body });
+    await shop.sleep(1_000);
+  }
+  const worker = await shop
+    .worker('billing', { maxReconsumeTimes: 0 })
+    .subscribe('orders', async ({ body }) => {
+      if (body.toString() !== '1') return void handled.push(body.toString());
+      await shop.until('it is due', isDue);
+      throw new Error('no amount');
+    })
+    .start();
+  await shop.sleep(3_000);
+  return { worker, handled, times };
+}
+
+test.serial('a message that dies during a replay is only a dead letter', (t) =>
+  Shop.run(async (shop) => {
+    let isDue = false;
+    await failingOrder(shop, () => isDue);
+    const { replays } = shop.session.admin;
+    const plan = await replays.plan(ALL);
+    isDue = true;
+    await shop.sleep(3_000);
+    t.deepEqual(await replays.run(plan), { ...NOTHING, replayed: 2, deadLetters: 1 });
+  }),
+);
+
+test.serial('a replay holds only the letters of its range', (t) =>
+  Shop.run(async (shop) => {
+    const [, second = 0, third = 0] = (await failingOrder(shop)).times;
+    const ranges = [{ to: second }, { from: second, to: third }, { from: third }];
+    const plans = await Promise.all(ranges.map((one) => shop.session.admin.replays.plan({ ...ALL, ...one })));
+    t.deepEqual(
+      plans.map(({ letters }) => letters.isEmpty),
+      [true, false, true],
+    );
+  }),
+);
+
+test.serial('a letter that was resent to its topic supersedes its original', (t) =>
+  Shop.run(async (shop) => {
+    const { admin } = shop;
+    const { handled } = await failingOrder(shop);
+    const [letter] = await admin.deadLetters('billing');
+    await admin.correctDeadLetter('billing', letter?.id ?? '', { body: 'one' }, { toTopic: true });
+    await admin.deleteDeadLetters('billing', { resent: true });
+    await shop.sleep(3_000);
+    handled.length = 0;
+    for (const dryRun of [true, false])
+      t.deepEqual(await admin.replay('billing', 'orders', { from: 'start', dryRun }), {
+        ...NOTHING,
+        replayed: 3,
+        corrected: 1,
+      });
+    await shop.sleep(3_000);
+    t.deepEqual(handled.sort(), ['0', '2', 'one']);
+    t.deepEqual(await admin.deadLetters('billing'), []);
+  }),
+);
+
+test.serial('the deletion of a group names the resent letters that it has not handled', (t) =>
+  Shop.run(async (shop) => {
+    const { admin, session } = shop;
+    const { worker } = await failingOrder(shop);
+    const [letter] = await admin.deadLetters('billing');
+    const correct = () =>
+      admin.correctDeadLetter('billing', letter?.id ?? '', { body: 'one' }, { force: true });
+    const plan = () => deleteGroup(session.admin, 'billing').plan();
+    await correct();
+    await shop.sleep(3_000);
+    await worker.shutdown();
+    const handled = await plan();
+    t.is(handled.destroys, 0);
+    t.notRegex(String(handled.warnings), /resent/);
+    await correct();
+    const { destroys, warnings } = await plan();
+    t.is(destroys, 1);
+    t.regex(String(warnings), /1 resent dead letter.*dlq resend billing --all --force/);
   }),
 );

@@ -4,8 +4,10 @@ import {
   DLQ_TOPIC_PREFIX,
   dlqTopicOf,
   encodeDeleteLettersHeader,
+  FINISHED_ASKED_MAX,
   RequestCode,
   ResponseCode,
+  retryTopicOf,
   SysFlag,
   type LetterPlace,
   type MessageQueue,
@@ -16,6 +18,8 @@ import { queueKey } from '../../network/message-queue.ts';
 import { brokersOf, ELECTION_MS, type Cluster } from '../cluster.ts';
 import { concurrently, mapConcurrently } from '../concurrently.ts';
 import { NotFoundError, notPossible, refusalBy } from '../errors.ts';
+import { askFinished, unfinishedOf } from '../groups/finished.ts';
+import { batchesOf } from '../messages/batches.ts';
 import { meets, type LetterFilter } from './letter-filter.ts';
 import type { DeadLetterResendResult } from './letter-types.ts';
 import { originRefusal } from './letter-origin.ts';
@@ -155,6 +159,29 @@ export class DeadLetters {
   async resentAt(letter: StoredMessage, group: string): Promise<number | null> {
     const [checked] = await Array.fromAsync(this.check(group, [letter], false));
     return checked?.resentAt ?? null;
+  }
+
+  /** The number of resent letters whose copies the group has not finished. @throws MQError below cluster version 8. */
+  async waitingCopies(group: string, brokerName: string): Promise<number> {
+    const topic = retryTopicOf(group);
+    const stored = await this.#messages.ranges(topic, 'start', 'end', [brokerName]);
+    if (stored.every(({ from, to }) => from === to)) return 0;
+    const { queues } = await askFinished(this.#cluster, brokerName, {
+      consumerGroup: group,
+      topic,
+      places: [],
+    });
+    const ends = new Map(queues.map(({ queueId, finishedTo }) => [queueId, finishedTo]));
+    const open = stored
+      .map((range) => ({ ...range, from: Math.max(range.from, ends.get(range.queue.queueId) ?? 0) }))
+      .filter(({ from, to }) => from < to);
+    const copies = this.#messages.read(open, {
+      where: (one) => one.properties.has(DeadLetterResend.LETTER_ID),
+    });
+    let count = 0;
+    for await (const batch of batchesOf(copies, FINISHED_ASKED_MAX, (copy) => copy))
+      count += (await unfinishedOf(this.#cluster, group, batch)).size;
+    return count;
   }
 
   /**

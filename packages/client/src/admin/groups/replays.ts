@@ -1,10 +1,8 @@
 import { countOf, listed } from '@ledgermq/platform';
 import {
-  decodeFinished,
   DeadLetterResend,
   dlqTopicOf,
   DLQ_TOPIC_PREFIX,
-  encodeFinishedQuery,
   FINISHED_ASKED_MAX,
   isRetryTopic,
   isSystemTopic,
@@ -14,9 +12,6 @@ import {
   RequestCode,
   retryTopicOf,
   type Finished,
-  type FinishedQuery,
-  type MessageQueue,
-  type QueuedPlace,
 } from '@ledgermq/protocol';
 import { asError, badOptions, MQBrokerException, MQError } from '../../errors.ts';
 import { queueKey } from '../../network/message-queue.ts';
@@ -24,13 +19,14 @@ import type { TopicRoute } from '../../network/route-cache.ts';
 import { uniqueName } from '../../options/config.ts';
 import { brokersOf, ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
 import { mapConcurrently, onEach } from '../concurrently.ts';
-import { groupsAreDown, isUnknownRequest, NotFoundError, notPossible } from '../errors.ts';
+import { groupsAreDown, NotFoundError, notPossible } from '../errors.ts';
 import { batchesOf } from '../messages/batches.ts';
 import { CopySender, type Copy } from '../messages/copy-sender.ts';
 import type { Messages } from '../messages/messages.ts';
 import { offsetIn, QUEUES_AT_ONCE, type QueueRange } from '../messages/queue-reader.ts';
 import type { StoredMessage } from '../messages/stored-message.ts';
 import type { Topics } from '../topics/topics.ts';
+import { askFinished, unfinishedOf } from './finished.ts';
 import type { Groups } from './groups.ts';
 import { withKey } from './replay-keys.ts';
 import type { Replay, ReplayResult } from './replay-options.ts';
@@ -42,6 +38,8 @@ export interface ReplayPlan extends Replay {
   /** By `queueKey`. */
   readonly ranges: ReadonlyMap<string, ReplayRange>;
   readonly letters: LetterOutcomes;
+  /** Adds the letters that have been stored since the last call, or since the plan was made. */
+  readonly readNewLetters: () => Promise<void>;
   readonly truncated: boolean;
 }
 
@@ -52,7 +50,6 @@ interface ReplayRange extends QueueRange {
 }
 
 type Counts = { -readonly [Name in Exclude<keyof ReplayResult, 'truncated'>]: number };
-type Place = MessageQueue & QueuedPlace;
 type ReplayedCopy = Copy & { readonly isCorrected: boolean };
 
 /** Upper bound for the clock difference between broker groups. */
@@ -103,8 +100,12 @@ export class Replays {
       return [queueKey(queue), range] as const;
     });
     // After the positions, so that each message that counts as finished has its letter by now.
-    const letters = await this.#letters(replay, brokers);
-    return { ...replay, route, ranges: new Map(ranges), letters, truncated };
+    const letters = await this.#letters(
+      replay,
+      ranges.map(([, range]) => range),
+      brokers,
+    );
+    return { ...replay, route, ranges: new Map(ranges), ...letters, truncated };
   }
 
   /** What `run` would return. */
@@ -176,14 +177,17 @@ export class Replays {
         plan.ranges.get(queueKey(message)) as ReplayRange;
       const doubtful = batch.filter((one) => one.queueOffset >= rangeOf(one).finishedTo);
       const resent = batch.map((one) => letters.of(one)).filter((outcome) => outcome?.type === 'resent');
-      const open = await this.#unfinished(plan.group, [...doubtful, ...resent]);
+      const open = await unfinishedOf(this.#cluster, plan.group, [...doubtful, ...resent]);
+      // One that is finished by now may have died since the letters were read.
+      if (doubtful.length + resent.length > open.size) await plan.readNewLetters();
       for (const message of batch) {
         const outcome = letters.of(message);
         const waits = open.has(message) || (outcome?.type === 'resent' && open.has(outcome));
         if (waits || message.queueOffset >= rangeOf(message).next) counts.unfinished += 1;
         else if (outcome?.type === 'dead') counts.deadLetters += 1;
+        else if (letters.isSuperseded(message)) continue;
         else if (outcome?.isCorrected === true) yield await this.#corrected(message, outcome);
-        else yield { message, isCorrected: false };
+        else yield { message, isCorrected: message.properties.has(DeadLetterResend.CORRECTED) };
       }
     }
   }
@@ -214,20 +218,33 @@ export class Replays {
     return key === null ? this.#messages.read(filled) : withKey(this.#cluster, filled, { key, from, to });
   }
 
-  async #letters({ group, topic, from, key }: Replay, brokers: Brokers): Promise<LetterOutcomes> {
-    const outcomes = new LetterOutcomes(topic);
+  async #letters(
+    { group, topic, from, to, key }: Replay,
+    ranges: readonly QueueRange[],
+    brokers: Brokers,
+  ): Promise<Pick<ReplayPlan, 'letters' | 'readNewLetters'>> {
+    const letters = new LetterOutcomes(topic);
+    for await (const message of this.#read(ranges, { key, from, to })) letters.addMessage(message);
     const since = from === 'start' ? from : Math.max(1, from - CLOCKS_DIFFER_MS);
-    const read = async (name: string): Promise<AsyncIterable<StoredMessage>> => {
-      const holders = [...new Set([...brokers, ...(await this.#topics.routedBrokers(name))])];
-      return this.#read(await this.#messages.ranges(name, since, 'end', holders), {
-        key,
-        from: since,
-        to: 'end',
-      });
+    const [dead, retries] = [dlqTopicOf(group), retryTopicOf(group)];
+    const routed = await onEach([dead, retries], (name) => this.#topics.routedBrokers(name));
+    const holders = [...new Set([...brokers, ...routed.flat()])];
+    const wanted = { key, from: since, to: 'end' } as const;
+    /** By `queueKey`, how far the letters have been read. */
+    const ends = new Map<string, number>();
+    const readLetters = async (start: 'start' | number): Promise<void> => {
+      const stored = await this.#messages.ranges(dead, start, 'end', holders);
+      const unread = stored.map((one) => ({
+        ...one,
+        from: Math.max(one.from, ends.get(queueKey(one.queue)) ?? 0),
+      }));
+      for await (const letter of this.#read(unread, wanted)) letters.addLetter(letter);
+      for (const range of stored) ends.set(queueKey(range.queue), range.to);
     };
-    for await (const letter of await read(dlqTopicOf(group))) outcomes.addLetter(letter);
-    for await (const retry of await read(retryTopicOf(group))) outcomes.addRetry(retry);
-    return outcomes;
+    await readLetters(since);
+    for await (const retry of this.#read(await this.#messages.ranges(retries, since, 'end', holders), wanted))
+      letters.addRetry(retry);
+    return { letters, readNewLetters: () => readLetters('start') };
   }
 
   /** By `queueKey`. @throws MQBrokerException if copies would not reach the group. */
@@ -237,7 +254,7 @@ export class Replays {
   ): Promise<Map<string, Finished['queues'][number]>> {
     const answers = await onEach(brokers, async (brokerName) => ({
       brokerName,
-      ...(await this.#ask(brokerName, { consumerGroup: group, topic, places: [] })),
+      ...(await askFinished(this.#cluster, brokerName, { consumerGroup: group, topic, places: [] })),
     }));
     const instead = 'reset its offsets instead';
     if (answers.some(({ broadcasts }) => broadcasts))
@@ -255,30 +272,6 @@ export class Replays {
         queues.map((queue) => [queueKey({ topic, brokerName, queueId: queue.queueId }), queue] as const),
       ),
     );
-  }
-
-  /** Those of these places, at most `FINISHED_ASKED_MAX` of a topic, that the group has not finished. */
-  async #unfinished(consumerGroup: string, all: readonly Place[]): Promise<Set<Place>> {
-    const byTopic = Map.groupBy(new Set(all), ({ brokerName, topic }) => `${brokerName} ${topic}`);
-    const found = await onEach([...byTopic.values()], async (places) => {
-      const { brokerName, topic } = places[0] as Place;
-      const { unfinished } = await this.#ask(brokerName, { consumerGroup, topic, places });
-      return unfinished.flatMap((at) => places[at] ?? []);
-    });
-    return new Set(found.flat());
-  }
-
-  async #ask(brokerName: string, query: FinishedQuery): Promise<Finished> {
-    try {
-      const code = RequestCode.LEDGERMQ_GET_FINISHED;
-      const answer = await this.#cluster.call(brokerName, code, encodeFinishedQuery(query), {
-        retryMs: ELECTION_MS,
-      });
-      return decodeFinished(answer.body);
-    } catch (error) {
-      if (!isUnknownRequest(error)) throw error;
-      throw notPossible(`${brokerName} cannot replay: it runs RocketMQ or an earlier release`);
-    }
   }
 }
 
