@@ -92,8 +92,8 @@ export type MQErrorCode =
    */
   | 'ERR_MQ_TOO_MANY'
   /**
-   * A `Worker` or `SimpleConsumer` was started with a cluster that has no leases, such as Apache RocketMQ.
-   * Or the outputs of a handler would belong to another broker group than its message. Or the broker cannot `recall` by key.
+   * The cluster, such as Apache RocketMQ, has no leases for a `Worker` or `SimpleConsumer`, or no `recall` by key.
+   * Or the outputs of a handler would belong to another broker group than its message.
    *
    * Use `Consumer`; or move the topics together, as the message says; or recall with a handle.
    */

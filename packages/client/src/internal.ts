@@ -107,7 +107,7 @@ export { isRecord, requireNames, type Names } from './options/option-names.ts';
 export { portsWithTls } from './options/tls-option.ts';
 export { messageFault } from './producer/outgoing-message.ts';
 export { refusesBacklog } from './producer/send-answer.ts';
-export * from './producer/prepared-send.ts';
+export { type PreparedSend, prepareSend, sendWithId } from './producer/prepared-send.ts';
 export type { TopicRoute } from './network/route-cache.ts';
 export { readReplay, type Replay, type ReplayResult } from './admin/groups/replay-options.ts';
 export { COUNTED_AS } from './admin/dead-letters/dead-letters.ts';

@@ -96,11 +96,12 @@ test('every query takes its times in milliseconds, and in their order', (t) => {
   const queries = ROUTES.flatMap(({ query }) =>
     query !== undefined && 'since' in query.properties ? query : [],
   );
-  t.is(queries.length, 4);
+  t.is(queries.length, 5);
   for (const query of queries) {
     const read = (since: number): unknown =>
       readParameters('query', query, {
         ...('topic' in query.properties && { topic: 't' }),
+        ...('key' in query.properties && { key: 'k' }),
         since: String(since),
         until: String(NOW),
       });

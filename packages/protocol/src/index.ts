@@ -308,7 +308,6 @@ export {
   IF_RECEIVING,
   WITH_GRACE,
   THROTTLED_MS,
-  THROTTLE_MS_MAX,
   throttleMsOf,
   decodeSettleHeader,
   encodeSettleHeader,
@@ -442,7 +441,17 @@ export {
   type KeyProgress,
   type KeyWait,
 } from './headers/extensions/key-layout.ts';
-export * from './headers/extensions/lease-reset.ts';
+export {
+  RESET_TARGETS_MAX,
+  type ResetTarget,
+  type LeaseReset,
+  unfinishedText,
+  encodeResetTargets,
+  decodeResetTime,
+  decodeResetTargets,
+  encodeLeaseResets,
+  decodeLeaseResets,
+} from './headers/extensions/lease-reset.ts';
 export {
   ENTRY_RECORDS_MAX,
   CLIENTS_FOUND_MAX,
@@ -883,8 +892,42 @@ export {
   topicListPart,
 } from './value/name-list.ts';
 export { decodePropertiesText, decodeSettingChanges, encodePropertiesText } from './value/properties-text.ts';
-export * from './headers/extensions/copies.ts';
-export * from './message/dead-request.ts';
-export * from './message/recall-by-key.ts';
-export * from './headers/extensions/replay.ts';
-export * from './headers/extensions/find-messages.ts';
+export {
+  COPIES_MAX,
+  type StoreCopies,
+  type CopyObstacle,
+  type StoredCopies,
+  type ResentMarks,
+  STORE_COPIES,
+  STORED_COPIES,
+  RESENT_QUESTION,
+  RESENT_MARKS,
+} from './headers/extensions/copies.ts';
+export {
+  WANTS_FAILURES,
+  type DeadRequest,
+  encodeDeadRequest,
+  decodeDeadRequest,
+} from './message/dead-request.ts';
+export { RecallByKey, type KeyRecallOutcome, readRecallOutcome } from './message/recall-by-key.ts';
+export {
+  REPLAY_PROPERTY,
+  FINISHED_ASKED_MAX,
+  type QueuedPlace,
+  type FinishedQuery,
+  encodeFinishedQuery,
+  decodeFinishedQuery,
+  type FinishedInQueue,
+  type Finished,
+  decodeFinished,
+  REPLAY_HEADER,
+} from './headers/extensions/replay.ts';
+export {
+  STEP_INPUT,
+  FIND_COUNT_MAX,
+  type FindMessagesHeader,
+  decodeFindMessagesHeader,
+  encodeFindMessagesHeader,
+  encodeFindProgress,
+  decodeFindProgress,
+} from './headers/extensions/find-messages.ts';

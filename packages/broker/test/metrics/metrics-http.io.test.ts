@@ -40,7 +40,7 @@ test('Prometheus gets every documented metric of each group over HTTP', async (t
     if (/_lag_(messages|latency)|retries|dlq|dead_letters|_missed_|er_connections|_follower_/.test(name))
       continue;
     // Need leases; see message-metrics.test.ts and leases.slow.test.ts.
-    if (/_leases_|_inflight_|_retry_waiting_|_consumer_set_aside_/.test(name)) continue;
+    if (/_leases_|_inflight_|_retry_waiting_|_consumer_set_aside_|_consumer_throttles_/.test(name)) continue;
     // Need keys, steps, schedules or limits; see message-metrics.test.ts.
     if (/_duplicate_keys_|_steps?_|_scheduled_|_schedule_outages_|_concurrency_/.test(name)) continue;
     // Need a large backlog; see backlogs.slow.test.ts.

@@ -43,6 +43,7 @@ test('a request is rejected without a field that its descriptor names, unless th
     ...encodeSendHeaderV2(sendHeader()),
     ...pullFields(),
     letters: '0@0',
+    json: JSON.stringify({ attempt: 'one', queueId: 0, offsets: [0] }),
     outputTopics: 'T',
     action: 'cancel',
     ...Object.fromEntries(numbers.map((name) => [name, '0'])),
@@ -68,11 +69,13 @@ test('a request is rejected without a field that its descriptor names, unless th
     }
   }
   t.deepEqual(optional, [
+    '32205 topic',
     '32185 consumerGroup',
     '321 consumerGroup',
     '314 topic',
     '35 consumerGroup',
     '309 msgId',
+    '32153 letterTopic',
     '208 topicList or topic',
     '32161 topicList or topic',
     '303 topic',

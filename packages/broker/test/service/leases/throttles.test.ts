@@ -29,6 +29,7 @@ test('a pause holds back one group; after a failover only its throttled messages
   await throttle(leases, await leases.receive({ order: 'key', countMax: 1 }), 20_000);
   t.deepEqual(await leases.bodies({ order: 'key' }), []);
   t.is((await leases.bodies({ group: 'other' })).length, 3);
+  t.like([...(await leases.master()).counters.throttles.all()], [{ topic: 'T', messages: 1 }]);
 
   await leases.killMaster();
   t.deepEqual(await leases.drain({ order: 'key' }), ['b:1']);
@@ -63,3 +64,23 @@ test('only several pauses without a success are fruitless', async (t) => {
   await leases.settle(messages, ACK);
   t.is(await stateOf(leases), undefined);
 });
+
+for (const [cause, waitsLong] of [
+  ['its service was away', false],
+  ['it alone is refused', true],
+] as const) {
+  test(`a message yields to a long job for ${waitsLong ? 'its pause' : 'a minute'} if ${cause}`, async (t) => {
+    const pauseMs = 120_000;
+    const leases = await LeaseCluster.start();
+    await leases.send(['refused', 'short', 'long']);
+    await throttle(leases, await leases.receive({ countMax: 1 }), pauseMs);
+    await leases.cluster.pass(pauseMs + 1_000);
+    const [refused, short] = await leases.receive({ countMax: 2 });
+    if (waitsLong) await leases.settle([short!], ACK);
+    await throttle(leases, [refused!], pauseMs);
+    await leases.cluster.pass(pauseMs + 1_000);
+    t.true((await leases.bodies({ invisibleMs: 600_000 })).includes('long'));
+    await leases.cluster.pass(61_000);
+    t.deepEqual(await leases.bodies(), waitsLong ? [] : ['refused']);
+  });
+}

@@ -68,7 +68,7 @@ export interface DeadLetterDeletion extends DeadLetterFilter {
 export interface CorrectionOptions {
   /** Sends to the original topic, so that all its groups get the message. Default false: only this group gets it. */
   readonly toTopic?: boolean | undefined;
-  /** With `toTopic` and access control: letters go to this topic even if their originals are not found there. */
+  /** With `toTopic` and access control: letters go to this topic even if their originals are not found there. Default: none. */
   readonly trustOrigin?: string | undefined;
   /** Also sends letters that were resent before. Default false. */
   readonly force?: boolean | undefined;
