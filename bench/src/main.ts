@@ -15,7 +15,12 @@ import { masterPort } from './bench-master.ts';
 import { preload, runEndToEnd, runSendLoad, runTailRead } from './cluster-load.ts';
 import { COLD_CASES } from './cold/cases.ts';
 import { benchCold } from './cold/cold-bench.ts';
-import { compareWithRevision, judgeComparison, printComparison } from './compare/comparison.ts';
+import {
+  COMPARED_CLIENTS,
+  compareWithRevision,
+  judgeComparison,
+  printComparison,
+} from './compare/comparison.ts';
 import { benchConsole } from './console-bench.ts';
 import { benchTimeline } from './timeline-bench.ts';
 import { benchCost } from './cost-bench.ts';
@@ -64,6 +69,7 @@ interface Arguments {
   readonly brokerGroups: number;
   readonly checkout?: string;
   readonly compare?: string;
+  readonly compareClients?: readonly string[];
   readonly json?: string;
 }
 
@@ -162,6 +168,7 @@ const args = new Command('bench')
     '--compare <revision>',
     'instead of the parts, compare sends with those of a git revision or a built checkout',
   )
+  .addOption(new Option('--compare-clients <names...>', 'compare only these rows').choices(COMPARED_CLIENTS))
   .option('--json <file>', 'also write the report to this file')
   .addHelpText('after', HELP)
   .showHelpAfterError()
@@ -512,6 +519,7 @@ async function benchAll(): Promise<void> {
 async function compare(revision: string): Promise<void> {
   const rows = await compareWithRevision({
     revision,
+    clients: args.compareClients ?? COMPARED_CLIENTS,
     rounds,
     durationMs,
     warmupMs: WARMUP_MS,

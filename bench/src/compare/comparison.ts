@@ -10,6 +10,8 @@ import { LoadedTree } from './loaded-tree.ts';
 
 export interface ComparisonOptions {
   readonly revision: string;
+  /** The clients whose loads are measured. */
+  readonly clients: readonly string[];
   readonly rounds: number;
   readonly durationMs: number;
   readonly warmupMs: number;
@@ -38,6 +40,12 @@ const LOADS: readonly Pick<ComparedLoad, 'client' | 'inFlight'>[] = [
   { client: 'pulls', inFlight: 4 },
 ];
 
+export const COMPARED_CLIENTS: readonly string[] = [...new Set(LOADS.map(({ client }) => client))];
+
+function loadsOf(clients: readonly string[]): typeof LOADS {
+  return LOADS.filter(({ client }) => clients.includes(client));
+}
+
 /** Runs first and is not counted: code that runs once per entry is compiled only after a few thousand entries. */
 const COMPILING_LOAD = { client: 'own', inFlight: 1, durationMs: 12_000 } as const;
 
@@ -60,7 +68,7 @@ export async function compareWithRevision(options: ComparisonOptions): Promise<C
       const treeFirst = rounds.length % 2 === 1;
       rounds.push(await measureRound(program, treeFirst, directory, options, interrupted.signal));
     }
-    return LOADS.map((load, i) =>
+    return loadsOf(options.clients).map((load, i) =>
       rowOf(
         load,
         rounds.map((round) => round[i] as (typeof round)[number]),
@@ -84,7 +92,7 @@ async function measureRound(
   program: string,
   treeFirst: boolean,
   directory: string,
-  { durationMs, warmupMs, bodyBytes }: ComparisonOptions,
+  { clients, durationMs, warmupMs, bodyBytes }: ComparisonOptions,
   signal: AbortSignal,
 ): Promise<(readonly [revision: LoadCost, tree: LoadCost])[]> {
   const data = join(directory, 'data');
@@ -103,7 +111,7 @@ async function measureRound(
     const [revision, tree] = (treeFirst ? started.toReversed() : started) as [LoadedTree, LoadedTree];
     for (const loaded of started) await loaded.measure({ ...COMPILING_LOAD, warmupMs: 0, bodyBytes });
     const costs: (readonly [LoadCost, LoadCost])[] = [];
-    for (const load of LOADS) {
+    for (const load of loadsOf(clients)) {
       const both = await inTurns([revision, tree], { warmupMs, durationMs }, (loaded, timing) =>
         loaded.measure({ ...load, ...timing, bodyBytes }),
       );
