@@ -4,6 +4,7 @@ import {
   DefaultMQAdmin,
   DefaultMQPushConsumer,
   TransactionMQProducer,
+  Worker,
   type ClientOptions,
 } from '@ledgermq/client';
 import { Administration, brokerState, Cluster } from '@ledgermq/client/internal';
@@ -216,8 +217,8 @@ test.serial('the grants that the page lists for the methods of Admin suffice', a
   t.like(await adminFor('explain').explain(String(sent?.['msgId']), 'G'), { state: 'not-reached' });
   const id = String(sent?.['msgId']);
   {
-    await using consumer = new DefaultMQPushConsumer('G', { ...client, maxReconsumeTimes: 0 });
-    await consumer.subscribe('T', () => 'RECONSUME_LATER').start();
+    await using worker = new Worker('G', { ...client, maxReconsumeTimes: 0 });
+    await worker.subscribe('T', () => 'RECONSUME_LATER').start();
     await retryUntil(async () => (await root.topics.stats('%DLQ%G')).messages > 0, 'there is a dead letter');
   }
   await adminFor('deadLetters').deadLetters('G');

@@ -12,7 +12,7 @@ import {
 import { ENTRY_HEADER_BYTES, EntryKind, type Entry } from '@ledgermq/raft';
 import { hashKeyOfAllTopics, hashKeyOfTopic, hashTopic } from '@ledgermq/store';
 import { locateBody, recordSizeAt } from '../../machine/entry-body.ts';
-import { labelOfRecord } from './key-labels.ts';
+import { labelOfRecord, WAITING_LABEL } from './key-labels.ts';
 import { RecordKeys } from './record-keys.ts';
 
 const keys = new RecordKeys();
@@ -21,8 +21,8 @@ const LEASED: Buffer = Buffer.from(SystemTopic.LEASED);
 
 /** Raise it when `visitKeys` passes other keys or hashes. An index of another scheme is rebuilt. */
 export const KEY_SCHEME = 1;
-/** For `hashKeyOfAllTopics`: the keys of the application, and the ids of inputs. */
-export const KeySeed = { KEY: 0, INPUT: 0x100 } as const;
+/** For `hashKeyOfAllTopics`: the keys of the application, the ids of inputs, and once more the keys of messages that wait. */
+export const KeySeed = { KEY: 0, INPUT: 0x100, WAITING: 0x200 } as const;
 
 /** Receives one key: its hash, the log address and store time of the message, and the label of the entry. */
 export type KeySink = (hash: number, address: number, storeTimestamp: number, label: number) => void;
@@ -87,8 +87,12 @@ function visitInAllTopics(
   if (first === countWithOthers && inputBytes === 0) return;
   const label = labelOfRecord(frame, parts, topicHash);
   for (let number = first; number < countWithOthers; number += 1) {
-    const hash = hashKeyOfAllTopics(KeySeed.KEY, frame, keys.at(number), keys.bytes(number));
-    sink(hash, address, storeTimestamp, label);
+    const at = keys.at(number);
+    const bytes = keys.bytes(number);
+    sink(hashKeyOfAllTopics(KeySeed.KEY, frame, at, bytes), address, storeTimestamp, label);
+    // The timers of a frequent key are found without passing all its messages.
+    if (label >= WAITING_LABEL)
+      sink(hashKeyOfAllTopics(KeySeed.WAITING, frame, at, bytes), address, storeTimestamp, label);
   }
   if (inputBytes > 0)
     sink(hashKeyOfAllTopics(KeySeed.INPUT, frame, inputAt, inputBytes), address, storeTimestamp, label);

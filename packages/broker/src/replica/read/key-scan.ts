@@ -51,8 +51,15 @@ export class KeyScan {
 
   start(): void {
     const { indexer } = this.#ports;
-    const { isInput = false, begin = 0, end = Number.MAX_SAFE_INTEGER, before } = this.#lookup;
-    const hash = hashKeyOfAllTopics(isInput ? KeySeed.INPUT : KeySeed.KEY, this.#key, 0, this.#key.length);
+    const {
+      isInput = false,
+      waitingOnly = false,
+      begin = 0,
+      end = Number.MAX_SAFE_INTEGER,
+      before,
+    } = this.#lookup;
+    const seed = isInput ? KeySeed.INPUT : waitingOnly ? KeySeed.WAITING : KeySeed.KEY;
+    const hash = hashKeyOfAllTopics(seed, this.#key, 0, this.#key.length);
     const query = { hash, begin, end, before, hasLabel: labelFilter(this.#lookup), stepsMax: STEPS_MAX };
     indexer.catchUp((isCurrent) => {
       if (!isCurrent) this.#gap = 'building';
