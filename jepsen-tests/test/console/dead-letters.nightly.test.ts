@@ -1,29 +1,25 @@
 // The tests share one cluster and one page, and run in this order.
-import test, { type ExecutionContext } from 'ava';
-import type { Browser, Locator, Page } from 'playwright-core';
-import { findChromium, launch } from './browser.ts';
-import { SecureUp } from './secure-up.ts';
+import type { Page } from 'playwright-core';
 import { Shop, type Received } from './shop.ts';
+import { SignedIn } from './signed-in.ts';
 
-const WAIT_MS = 60_000;
 /** The screen shows this many letters, and reads them again after this time. */
 const PAGE_ROWS = 25;
 const REFRESH_MS = 30_000;
 
-const chromium = findChromium();
-const up = new SecureUp();
-let browser: Browser | undefined;
 let page: Page;
 let shop: Shop;
-
-const dialog = (): Locator => page.getByRole('dialog');
-const button = (name: string, within: Page | Locator = page): Locator =>
-  within.getByRole('button', { name, exact: true, disabled: false });
-
-function inBrowser(title: string, run: (t: ExecutionContext) => Promise<void>): void {
-  if (chromium === null) test.serial.skip(`${title} (no Chromium on the PATH or in CHROMIUM)`, run);
-  else test.serial(title, run);
-}
+const {
+  up,
+  test: inBrowser,
+  dialog,
+  button,
+} = new SignedIn(1, async (opened) => {
+  page = opened;
+  shop = new Shop(page.request);
+  await page.clock.install();
+  await shop.post('topics', { topic: 'orders', queues: 1 });
+});
 
 /** Sends one order for each key, and makes dead letters of them. */
 async function fail(keys: readonly string[], body: string): Promise<void> {
@@ -36,27 +32,6 @@ async function receiveBodies(): Promise<string[]> {
   await shop.settle('shipping', received);
   return received.map(({ body }) => body);
 }
-
-test.before(async () => {
-  if (chromium === null) return;
-  await up.start();
-  browser = await launch(chromium);
-  page = await browser.newPage({ baseURL: up.consoleUrl, ignoreHTTPSErrors: true, reducedMotion: 'reduce' });
-  page.setDefaultTimeout(WAIT_MS);
-  await page.clock.install();
-  await page.goto('/');
-  await page.getByLabel('User').fill(up.superUser.accessKey);
-  await page.getByLabel('Secret key').fill(up.superUser.secretKey);
-  await page.keyboard.press('Enter');
-  await page.getByRole('navigation').waitFor();
-  shop = new Shop(page.request);
-  await shop.post('topics', { topic: 'orders', queues: 1 });
-});
-
-test.after.always(async () => {
-  await browser?.close();
-  await up.stop();
-});
 
 inBrowser('a correction outlasts the row of its letter, and keeps the line ends', async (t) => {
   await fail(['order-0'], 'item,count\r\nsocks,x');

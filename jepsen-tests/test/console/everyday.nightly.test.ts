@@ -1,15 +1,12 @@
 // Jobs in which the page must tell the truth and keep what was typed. The tests share one cluster and one page.
 import { Admin, TransactionMQProducer } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
-import test, { type ExecutionContext } from 'ava';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Browser, Locator, Page } from 'playwright-core';
-import { findChromium, launch } from './browser.ts';
-import { SecureUp } from './secure-up.ts';
+import type { Locator, Page } from 'playwright-core';
 import { Shop, type Received } from './shop.ts';
+import { SignedIn, WIDE } from './signed-in.ts';
 
-const WIDE = { width: 1280, height: 800 };
 const HOUR_MS = 3_600_000;
 /** Longer than the wait of a master before it gives the role back. */
 const RETURN_MS = 12_000;
@@ -24,25 +21,23 @@ const OUT_OF_VIEW = `(() => {
   return root.scrollWidth > root.clientWidth ? ['it scrolls sideways', ...outside] : outside;
 })()`;
 
-const chromium = findChromium();
-const up = new SecureUp();
-const exceptions: string[] = [];
-let browser: Browser | undefined;
 let page: Page;
 let shop: Shop;
+const {
+  up,
+  test: inBrowser,
+  dialog,
+  button,
+  confirm,
+} = new SignedIn(3, (opened) => {
+  page = opened;
+  shop = new Shop(page.request);
+});
 
-const dialog = (): Locator => page.getByRole('dialog');
-const button = (name: string | RegExp, within: Page | Locator = page): Locator =>
-  within.getByRole('button', { name, exact: true, disabled: false });
 const shown = (text: string | RegExp, within: Locator = page.getByRole('main')): Promise<void> =>
   within.getByText(text).filter({ visible: true }).first().waitFor();
 const figure = (label: string): Promise<string> =>
   page.locator(`.figures dt:text-is("${label}") + dd`).innerText();
-
-async function confirm(name: string): Promise<void> {
-  await button(name, dialog()).click();
-  await dialog().waitFor({ state: 'detached' });
-}
 
 async function get<Answer>(path: string): Promise<Answer> {
   return (await (await page.request.get(`api/v1/${path}`)).json()) as Answer;
@@ -77,39 +72,6 @@ async function fail(
   const receipts = (await receive(group, topic, keys.length)).map(({ receipt }) => receipt);
   await shop.post(`groups/${group}/topics/${topic}/settle`, { receipts, action: 'dead-letter', error });
 }
-
-function inBrowser(title: string, run: (t: ExecutionContext) => Promise<void>): void {
-  if (chromium === null) test.serial.skip(`${title} (no Chromium on the PATH or in CHROMIUM)`, run);
-  else
-    test.serial(title, async (t) => {
-      await page.goto('/');
-      await run(t).catch(async (error: unknown) => {
-        t.log(await page.locator('body').innerText());
-        throw error;
-      });
-      t.deepEqual(exceptions.splice(0), []);
-    });
-}
-
-test.before(async () => {
-  if (chromium === null) return;
-  await up.start(3);
-  browser = await launch(chromium);
-  page = await browser.newPage({
-    baseURL: up.consoleUrl,
-    ignoreHTTPSErrors: true,
-    viewport: WIDE,
-    reducedMotion: 'reduce',
-  });
-  page.setDefaultTimeout(45_000);
-  page.on('pageerror', (error) => exceptions.push(error.message));
-  shop = new Shop(page.request);
-  await shop.post('session', up.superUser);
-});
-test.after.always(async () => {
-  await browser?.close();
-  await up.stop();
-});
 
 inBrowser('a hand-over lasts, until the placement is automatic again', async (t) => {
   const state = async (): Promise<string> => {

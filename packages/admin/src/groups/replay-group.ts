@@ -1,4 +1,10 @@
-import type { Administration, Replay, ReplayResult } from '@ledgermq/client/internal';
+import {
+  ledgermq,
+  operand,
+  type Administration,
+  type Replay,
+  type ReplayResult,
+} from '@ledgermq/client/internal';
 import { countOf, countText } from '@ledgermq/platform';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 
@@ -57,7 +63,7 @@ function warningsOf({ replayed, unfinished, deadLetters, truncated }: ReplayResu
     ...(deadLetters === 0
       ? []
       : [
-          `this leaves out ${countOf(deadLetters, 'dead letter')}; \`ledgermq dlq resend ${group}\` delivers those`,
+          `this leaves out ${countOf(deadLetters, 'dead letter')}; \`${ledgermq('dlq', 'list', operand(group))}\` shows the letters to resend`,
         ]),
     ...(truncated ? ['older messages of this range may have been deleted, and cannot be replayed'] : []),
   ];

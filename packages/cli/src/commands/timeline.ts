@@ -1,6 +1,12 @@
 import { UsageError } from '@ledgermq/admin';
 import type { Timeline, TimelineGroup, TimelineMessage } from '@ledgermq/client';
-import { TIMELINE_LIMIT, type Administration } from '@ledgermq/client/internal';
+import {
+  ledgermq,
+  looksLikeId,
+  operand,
+  TIMELINE_LIMIT,
+  type Administration,
+} from '@ledgermq/client/internal';
 import { printable } from '@ledgermq/platform';
 import { limitOption, topicOption } from '../options/common-options.ts';
 import { momentOption } from '../options/values.ts';
@@ -59,6 +65,8 @@ async function timeline(
     warn(
       isWhole ? 'no stored message has this key' : 'no message in the part that was searched has this key',
     );
+  if (messages.length === 0 && looksLikeId(key))
+    warn(`for the id of a message, use \`${ledgermq('messages', 'explain', key)}\``);
   for (const gap of missing) warn(gapText(gap));
   if (earlier !== null) warn(`the story goes further back; add --cursor ${earlier}`);
 }
@@ -70,14 +78,15 @@ function linesOf(message: TimelineMessage, all: readonly TimelineMessage[]): str
     preview === null ? '(no text)' : oneLine(preview),
     emittedBy === null ? null : `emitted from ${emittedBy}${input === undefined ? '' : ` in ${input.topic}`}`,
     timer === null ? STATES[state] : `pending timer ${timer.id}, due ${timeText(timer.dueAt)}`,
-    ...groups.flatMap(groupLines),
+    ...groups.flatMap((group) => groupLines(group, message)),
   ];
   const head = [timeText(time), topic, msgId, ...(tags === null ? [] : [tags])].join('  ');
   return [head, ...details.flatMap((line) => (line === null ? [] : [`  ${line}`]))];
 }
 
-function groupLines(told: TimelineGroup): string[] {
-  const { group, state, answer, doubts, command, blockedBy, journey, correction, nextRetryAt } = told;
+function groupLines(told: TimelineGroup, { shardingKey }: TimelineMessage): string[] {
+  const { group, state, answer, doubts, command, blockedBy, journey, correction, nextRetryAt, deadLetterId } =
+    told;
   const steps = journey.filter(({ place }) => ['delayed-retry', 'retry', 'dead-letter'].includes(place));
   const details = [
     ...steps.map(({ time, text }) => `${timeText(time)}  ${text}`),
@@ -88,7 +97,13 @@ function groupLines(told: TimelineGroup): string[] {
       : [`Last error: ${told.error}`]),
     ...(nextRetryAt === null ? [] : [`Next retry: ${timeText(nextRetryAt)}`]),
     ...(blockedBy === null ? [] : [`Unfinished before it: ${blockedBy}`]),
+    ...(blockedBy === null || shardingKey === null
+      ? []
+      : [`  ${ledgermq('timeline', operand(shardingKey))}`]),
     ...(command === null ? [] : [`  ${command}`]),
+    ...(command === null || deadLetterId === null
+      ? []
+      : ['To correct it, add --body TEXT or --body-file PATH.']),
   ];
   const doubt = state === 'handled' && doubts.length > 0 ? ' (not certain; see `messages explain`)' : '';
   return [`${group}: ${state}${doubt}`, ...details.map((line) => `  ${line}`)];

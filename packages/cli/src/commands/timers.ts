@@ -39,7 +39,7 @@ const MESSAGES_AT_ONCE = 8;
 export function addTimers(program: ClusterCommand): void {
   const timers = program
     .command('timers')
-    .description('list, deliver and cancel delayed messages and retries');
+    .description('list, deliver and cancel delayed messages, and the retries of consumers that pull');
   timers
     .command('list')
     .description('list those that are due first')

@@ -151,6 +151,8 @@ test('a dead letter is resent once, to its group only', async (t) => {
     new RegExp(`invoices  ${msgId}\\n.*\\n  billing: dead-letter\\n[^]* pending timer \\w+, due .*\\n$`),
   );
   t.regex((await cluster.run(['timeline', 'k', '--limit', '1'])).stderr, /add --cursor \S+/);
+  t.regex(story.stdout, /ledgermq dlq resend billing \w+\n +To correct it, add --body/);
+  t.regex((await cluster.run(['timeline', msgId])).stderr, /use `ledgermq messages explain /);
   t.like(await cluster.run(['dlq', 'resend', 'billing', msgId]), { code: 0 });
   t.regex(
     (await cluster.run(['changes', '--search', 'billing'])).stdout,

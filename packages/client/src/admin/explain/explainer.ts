@@ -54,9 +54,7 @@ export class Explainer {
       return { id, idPlace: await this.#messages.placeOf(id), topic: sentTo, msgId: id, copy };
     const [gap] = gaps.list;
     const cause = gap === undefined ? '' : ` (${gap.source} is missing: ${gap.reason})`;
-    const asKey = looksLikeId(id)
-      ? ''
-      : '; if it is a key, `ledgermq messages list TOPIC --key KEY` prints the ids';
+    const asKey = looksLikeId(id) ? '' : '; if it is a key, `ledgermq timeline KEY` prints the ids';
     throw new NotFoundError(
       'message',
       id,
