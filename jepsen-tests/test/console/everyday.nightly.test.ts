@@ -88,7 +88,7 @@ inBrowser('a hand-over lasts, until the placement is automatic again', async (t)
   await shown('preferred', card.getByRole('listitem').filter({ hasText: 'n3' }));
   await delay(RETURN_MS);
   t.is(await state(), 'n3 n3');
-  t.regex((await up.run('status')).stdout, /MASTER +PREFERRED[^]*broker-a +n3 +n3 /);
+  t.regex((await up.run('status')).stdout, /PREFERRED\nbroker-a +n3 .* n3$/m);
 
   await button('Hand over broker-a').click();
   await dialog().getByLabel('Automatic').check();

@@ -30,7 +30,6 @@ type BrokerRow = BrokerState & { readonly preferredMaster: string | null };
 const BROKERS: readonly Column<BrokerRow>[] = [
   { title: 'BROKER GROUP', cell: ({ brokerName }) => brokerName, long: true },
   { title: 'MASTER', cell: ({ master, replicas }) => master ?? (replicas.length === 0 ? 'unknown' : 'none') },
-  { title: 'PREFERRED', cell: ({ preferredMaster }) => preferredMaster ?? '', optional: true },
   { title: 'VOTERS', cell: ({ voters, mode }) => (hasFixedMaster({ mode }) ? '-' : voters.join(',')) },
   {
     title: 'COPIES',
@@ -46,6 +45,7 @@ const BROKERS: readonly Column<BrokerRow>[] = [
   },
   { title: 'MODE', cell: ({ mode }) => mode ?? '-' },
   { title: 'VERSION', cell: ({ clusterVersion }) => numberText(clusterVersion), right: true },
+  { title: 'PREFERRED', cell: ({ preferredMaster }) => preferredMaster ?? '', optional: true },
 ];
 
 type ReplicaRow = ReplicaState & Pick<BrokerState, 'brokerName' | 'mode' | 'voters'>;
