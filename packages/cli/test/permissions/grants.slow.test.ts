@@ -215,13 +215,15 @@ test.serial('the grants that the page lists for the methods of Admin suffice', a
   await adminFor('resetOffsets').resetOffsets('G', 'T', 'begin');
   t.like(await adminFor('lag').lag('G', 'T'), { lag: 1 });
   t.like(await adminFor('explain').explain(String(sent?.['msgId']), 'G'), { state: 'not-reached' });
+  t.like(await adminFor('timeline').timeline('none', { topic: 'T' }), { messages: [] });
+  t.is(await adminFor('recall').recall({ topic: 'T', deduplicationKey: 'none' }), 'not-found');
   const id = String(sent?.['msgId']);
   {
     await using worker = new Worker('G', { ...client, maxReconsumeTimes: 0 });
     await worker.subscribe('T', () => 'RECONSUME_LATER').start();
-    await retryUntil(async () => (await root.topics.stats('%DLQ%G')).messages > 0, 'there is a dead letter');
+    const admin = adminFor('deadLetters');
+    await retryUntil(async () => (await admin.deadLetters('G')).length > 0, 'there is a dead letter');
   }
-  await adminFor('deadLetters').deadLetters('G');
   await adminFor('resendDeadLetters').resendDeadLetters('G', { all: true });
   await adminFor('correctDeadLetter').correctDeadLetter('G', id, { body: 'second' }, { force: true });
   t.like(await adminFor('replay').replay('G', 'T', { from: 'start' }), { unfinished: 1 });
