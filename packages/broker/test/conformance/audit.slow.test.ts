@@ -44,6 +44,7 @@ const READS: ReadonlySet<number> = new Set([
   RequestCode.LEDGERMQ_GET_RETIREMENT,
   RequestCode.LEDGERMQ_FIND_MOVED,
   RequestCode.LEDGERMQ_GET_JOURNEY,
+  RequestCode.LEDGERMQ_FIND_MESSAGES,
   RequestCode.LEDGERMQ_LIST_TIMERS,
   RequestCode.LEDGERMQ_GET_PURGE,
   RequestCode.LEDGERMQ_COMPARE_KEYS,
