@@ -101,9 +101,16 @@ export class Producer {
         sentAt,
         i === 0 ? mishap : NO_MISHAP,
       );
-      const handle = answer.extFields['recallHandle'];
-      if (handle !== undefined && delivery.copiesMax === 1)
-        this.#handles.unshift({ delivery, handle, id: answer.extFields['msgId'] ?? '' });
+      const { recallHandle: handle, msgId: id = '', duplicates } = answer.extFields;
+      if (handle === undefined) continue;
+      if (duplicates !== undefined) {
+        const first = this.#handles.find((one) => one.id === id && one.delivery.barred === null);
+        expect(
+          first === undefined || first.handle === handle,
+          "a duplicate has not the first one's handle",
+          id,
+        );
+      } else if (delivery.copiesMax === 1) this.#handles.unshift({ delivery, handle, id });
     }
   }
 
