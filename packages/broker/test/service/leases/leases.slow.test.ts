@@ -184,7 +184,7 @@ test('retries follow the policy of the group, copy nothing, and end in a dead le
     t.true(clock.monotonic() - from >= delayMs && clock.monotonic() - from < delayMs + 200);
   }
   t.deepEqual(await leases.settle(received, release(null)), ['dead-letter']);
-  t.deepEqual(await leases.settle(received, release(null)), ['done']);
+  t.deepEqual(await leases.settle(received, release(null)), ['dead-letter']);
   const letters = await leases.letters();
   t.is(letters.length, 1);
   t.is(letters[0]?.reconsumeTimes, 3);
