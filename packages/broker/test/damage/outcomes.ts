@@ -93,8 +93,8 @@ const outcomes: Readonly<Record<FileKindName, Expected>> = {
     alone: 'unaffected unaffected rebuilt unaffected rebuilt rebuilt unaffected',
   },
   'full-keys': {
-    group: 'undetected rebuilt rebuilt rebuilt rebuilt undetected -',
-    alone: 'undetected rebuilt rebuilt rebuilt rebuilt undetected -',
+    group: 'searched rebuilt rebuilt rebuilt rebuilt undetected -',
+    alone: 'searched rebuilt rebuilt rebuilt rebuilt undetected -',
   },
   'new-keys': {
     group: 'rebuilt rebuilt rebuilt rebuilt rebuilt rebuilt -',
@@ -151,6 +151,8 @@ const words: Readonly<Record<string, readonly Outcome[]>> = {
   repaired: ['repaired'],
   refused: ['refused'],
   undetected: ['undetected'],
+  // A search notices a flipped link if it has to follow it.
+  searched: ['undetected', 'rebuilt'],
 };
 const damageNames = Object.keys(damages) as DamageName[];
 

@@ -84,12 +84,22 @@ export class IndexedKeyReader implements KeyReader {
       this.#indexer.catchUp((isCurrent) =>
         this.#look(new Search(lookup), (found) => end(found && { ...found, isBuilding: !isCurrent })),
       );
-    this.#searches.run(search, done);
+    this.#searches.run((end) => this.#overRebuild(search, end), done);
   }
 
   scan(lookup: KeyScanLookup, done: (found: KeyScanResult | null) => void): void {
     const ports = { indexer: this.#indexer, records: this.#records, clock: this.#clock };
-    this.#scans.run((end) => new KeyScan(ports, lookup, end).start(), done);
+    const scan = (end: typeof done): void => new KeyScan(ports, lookup, end).start();
+    this.#scans.run((end) => this.#overRebuild(scan, end), done);
+  }
+
+  /** A search that meets damage makes the index begin again, and is then repeated once in the new one. */
+  #overRebuild<Found>(
+    search: (end: (found: Found | null) => void) => void,
+    done: (found: Found | null) => void,
+  ): void {
+    const { identity } = this.#indexer;
+    search((found) => (found === null && this.#indexer.identity !== identity ? search(done) : done(found)));
   }
 
   /**
