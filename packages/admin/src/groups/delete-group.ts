@@ -2,6 +2,7 @@ import {
   brokersOf,
   ledgermq,
   MQError,
+  NoResponseError,
   NotFoundError,
   operand,
   type Administration,
@@ -112,7 +113,7 @@ async function plan(
   };
 }
 
-/** Leaves out broker groups that cannot tell, which also keep no marks, and what the user may not read. */
+/** Leaves out broker groups that cannot tell, which also keep no marks, and what the user may not read. One that does not respond is an error. */
 async function waitingCopiesOf(
   { deadLetters }: Administration,
   group: string,
@@ -121,7 +122,7 @@ async function waitingCopiesOf(
   let count = 0;
   for (const name of brokers)
     count += await deadLetters.waitingCopies(group, name).catch((error: unknown) => {
-      if (error instanceof MQError) return 0;
+      if (error instanceof MQError && !(error instanceof NoResponseError)) return 0;
       throw error;
     });
   return count;
